@@ -8,22 +8,27 @@ import dev.muster.crdt.keyspace.ValueDeletion;
 import java.util.function.Predicate;
 
 /**
- * A map from names to replicated values, in which a write to a value wins over its concurrent removal, and a removal takes back
- * what it has seen of a value and nothing else (the ORMap of Almeida et al. 2018, section 7.4). The values are keys of their own
- * below that of the map, so that writing to one costs what it costs outside of a map.
+ * An immutable view of an add-wins map from field names to replicated values (the ORMap of Almeida et al. 2018, section
+ * 7.4). A write to a value wins over its concurrent removal, and a removal undoes only the writes that it has observed.
+ *
+ * <p>Each value is a separate key nested under the map's key, so a write inside a map costs the same as a write outside
+ * one.
+ *
+ * @param shard the shard that contains the map
+ * @param key the key of the map
  */
 public record AWMap(Shard shard, Key key) {
-    /** Keys of one name are in the order of their types. */
+    /** The lowest key type. Keys with the same name are ordered by type, so a scan starts with this one. */
     private static final Key.Type FIRST_TYPE = Key.Type.COUNTER;
 
-    /** Whether nothing is in the map. */
+    /** Returns whether the map has no values. */
     public boolean isEmpty() {
         boolean[] isEmpty = {true};
         forEachField(field -> isEmpty[0] = false);
         return isEmpty[0];
     }
 
-    /** Whether there is a value of this name. */
+    /** Returns whether the map has a value of any type under this field name. */
     public boolean contains(String field) {
         boolean[] isPresent = {false};
         forEachValueFrom(field, store -> {
@@ -34,7 +39,7 @@ public record AWMap(Shard shard, Key key) {
         return isPresent[0];
     }
 
-    /** Visits the name of each value, once, in order, until the visitor returns false. */
+    /** Passes each field name to the visitor once, in ascending order, until the visitor returns false. */
     public void forEachField(Predicate<String> visitor) {
         String[] last = {""};
         forEachValueFrom("", store -> {
@@ -47,17 +52,26 @@ public record AWMap(Shard shard, Key key) {
         });
     }
 
-    /** The delta by which {@code replica} removes a value, whatever its type; empty if there is none. */
+    /**
+     * Returns the delta with which {@code replica} removes the field, whatever its type. The delta is empty if the
+     * field does not exist.
+     */
     public Delta removed(long replica, String field) {
         return shard.together(ValueDeletion.ofField(shard, key, field).toSteps(replica));
     }
 
-    /** The delta by which {@code replica} deletes all there is of a key, as far as it is seen here. */
+    /**
+     * Returns the delta with which {@code replica} deletes all writes to the key that the shard contains. For a map,
+     * this includes all nested values.
+     */
     public static Delta deleted(Shard shard, long replica, Key key) {
         return shard.together(ValueDeletion.ofKey(shard, key).toSteps(replica));
     }
 
-    /** Whether something can be seen of the value with these writes, in a map or not; some types remember what was removed. */
+    /**
+     * Returns whether the writes in {@code store} amount to a visible value. This differs from having writes, because
+     * some types keep writes that record a removal. Applies to both top-level and nested values.
+     */
     public static boolean isThere(Shard shard, DotStore store) {
         return switch (store.key().type()) {
             case COUNTER, GROW_ONLY_COUNTER -> !new PNCounter(shard, store).isEmpty();
@@ -74,7 +88,7 @@ public record AWMap(Shard shard, Key key) {
                 key.in(field, FIRST_TYPE), store -> store.key().name().startsWith(prefix) && visitor.test(store));
     }
 
-    /** What the value is called in this map, of which it may be some levels below. */
+    /** Returns the name of this map's field that contains the key, which may be nested several levels deep. */
     private String fieldNameOf(Key nestedKey) {
         int begin = key.name().length() + 1;
         int end = nestedKey.name().indexOf(Key.DIVIDER, begin);

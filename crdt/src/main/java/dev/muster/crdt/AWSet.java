@@ -8,13 +8,16 @@ import dev.muster.membership.wire.Pure;
 import java.util.function.Consumer;
 
 /**
- * A set in which an addition wins over a concurrent removal, without tombstones: an element is in the set while a write of it
- * is in force (Bieniusa et al., "An optimized conflict-free replicated set", 2012; as a causal delta CRDT Almeida et al. 2018,
- * figure 9). A view of one key of a shard.
+ * An immutable view of an add-wins set (observed-remove set), in which an addition wins over a concurrent removal. It
+ * needs no tombstones: an element is in the set as long as a write that added it is live. See Bieniusa et al., "An
+ * optimized conflict-free replicated set" (2012), and for the causal delta CRDT, Almeida et al. 2018, figure 9.
+ *
+ * @param shard the shard that contains the set
+ * @param writes the live writes of the set's key
  */
 @Pure
 public record AWSet(Shard shard, DotStore writes) implements ElementSet {
-    /** The set with this key. */
+    /** Returns a view of the set that the shard holds under this key. */
     public static AWSet in(Shard shard, Key key) {
         return new AWSet(shard, shard.key(key));
     }

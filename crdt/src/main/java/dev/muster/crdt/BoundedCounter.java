@@ -18,28 +18,33 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A counter that never falls below zero, on whatever side of a partition it is counted down: each replica has rights, which are
- * what it may take away without asking. Who adds gets rights, and may give them to others (Balegas et al., "Extending eventually
- * consistent cloud databases for enforcing numeric invariants", SRDS 2015, section 4). The rights of all are its value. A view of
- * one key of a shard.
+ * An immutable view of a counter that never falls below zero, even if it is decremented on both sides of a network
+ * partition (Balegas et al., "Extending eventually consistent cloud databases for enforcing numeric invariants", SRDS
+ * 2015, section 4).
  *
- * <p>Per replica there is one write, an account that only the replica itself changes.
+ * <p>Each replica holds <em>rights</em>: the amount that it may subtract without coordination. A replica gains rights
+ * by adding to the counter and can transfer them to other replicas. The value of the counter is the sum of all rights.
+ *
+ * <p>Each replica has one live write, its <em>account</em>, which only that replica changes.
+ *
+ * @param shard the shard that contains the counter
+ * @param writes the live writes of the counter's key
  */
 public record BoundedCounter(Shard shard, DotStore writes) {
-    /** What is added in all, by everybody and for ever, stays below this. */
+    /** The upper limit, 2^56, for the sum of all additions by all replicas over the counter's lifetime. */
     public static final long MOST = 1L << 56;
 
     private static final int VERSION = 1;
     private static final int MAX_REPLICAS = 2048;
 
     /**
-     * What a replica says of itself.
+     * One replica's bookkeeping for the counter.
      *
-     * @param added by it and by those it took over
-     * @param removed likewise
-     * @param received rights beside these that it has from replicas that are gone, less what it gave to such
-     * @param given rights that others have from it, by replica
-     * @param released replicas of which it says that they take nothing any more
+     * @param added the total added by this replica and by the retired replicas that it took over
+     * @param removed the total subtracted by the same replicas
+     * @param received the rights received from retired replicas, minus the rights given to them
+     * @param given the rights transferred to other replicas, by recipient
+     * @param released the replicas that this replica has declared will never subtract again
      */
     private record Account(
             long added, long removed, long received, SortedMap<Long, Long> given, SortedSet<Long> released) {
@@ -75,7 +80,7 @@ public record BoundedCounter(Shard shard, DotStore writes) {
             return writer.toBytes();
         }
 
-        /** What it has without the gifts of others. */
+        /** Returns the account's rights, excluding transfers from other live accounts. */
         long balance() {
             return added
                     - removed
@@ -104,8 +109,9 @@ public record BoundedCounter(Shard shard, DotStore writes) {
         }
 
         /**
-         * Without what it says of replicas that have no account: another has taken that over, with the gifts of all, so what was given to
-         * them is only gone.
+         * Returns this account without entries for replicas that no longer have an account. Another replica has taken
+         * over those accounts, including the transfers to them, so such transfers are simply deducted from
+         * {@code received}.
          */
         Account restrictedTo(SortedMap<Long, Account> accounts) {
             long givenToRetired = 0;
@@ -123,12 +129,12 @@ public record BoundedCounter(Shard shard, DotStore writes) {
         }
     }
 
-    /** The counter with this key. */
+    /** Returns a view of the counter that the shard holds under this key. */
     public static BoundedCounter in(Shard shard, Key key) {
         return new BoundedCounter(shard, shard.key(key));
     }
 
-    /** Whether these bytes are the content of a write to such a counter. */
+    /** Returns whether the bytes are valid content for a write to a bounded counter. */
     public static boolean isContent(byte[] bytes) {
         try {
             Account.decode(bytes);
@@ -138,9 +144,9 @@ public record BoundedCounter(Shard shard, DotStore writes) {
         }
     }
 
-    /** What is left, not negative. */
+    /** Returns the current value, which is never negative. */
     public long value() {
-        // A taking may be heard of before the addition whose rights it has used.
+        // A subtraction can arrive before the addition whose rights it used.
         return Math.max(
                 0,
                 readAccounts().values().stream()
@@ -148,7 +154,7 @@ public record BoundedCounter(Shard shard, DotStore writes) {
                         .sum());
     }
 
-    /** What a replica may take away without asking. */
+    /** Returns the amount that the replica may subtract without coordination. */
     public long rights(long replica) {
         return Math.max(0, rights(readAccounts(), replica));
     }
@@ -161,7 +167,9 @@ public record BoundedCounter(Shard shard, DotStore writes) {
         return accounts.values().stream().anyMatch(account -> account.released.contains(replica));
     }
 
-    /** The rights in an account, whether its replica may still use them or not. */
+    /**
+     * Returns the replica's rights including incoming transfers, regardless of whether the replica has been released.
+     */
     private static long totalRights(SortedMap<Long, Account> accounts, long replica) {
         long rights = accounts.getOrDefault(replica, Account.EMPTY).balance();
         for (Account account : accounts.values()) {
@@ -170,21 +178,28 @@ public record BoundedCounter(Shard shard, DotStore writes) {
         return rights;
     }
 
-    /** Whether a replica has ever written to the counter, or {@link #opened} it. */
+    /**
+     * Returns whether the replica has an account, that is, whether it has written to the counter or {@link #opened} an
+     * account.
+     */
     public boolean hasAccount(long replica) {
         return readAccounts().containsKey(replica);
     }
 
-    /** The delta by which {@code replica} gets an account, without which nobody gives it anything; empty if it has one. */
+    /**
+     * Returns the delta that creates an account for {@code replica}, or an empty delta if it has one. A replica needs
+     * an account to receive rights.
+     */
     public Delta opened(long replica) {
         SortedMap<Long, Account> accounts = readAccounts();
         return accounts.containsKey(replica) ? Delta.EMPTY : writeAccount(accounts, replica, Account.EMPTY);
     }
 
     /**
-     * The delta that adds an amount at {@code replica}.
+     * Returns the delta with which {@code replica} adds the amount and gains the rights to it.
      *
-     * @throws IllegalArgumentException if the amount is not positive, or too much was added in all
+     * @throws IllegalArgumentException if the amount is not positive, or if the sum of all additions would exceed
+     *     {@link #MOST}
      */
     public Delta added(long replica, long amount) {
         SortedMap<Long, Account> accounts = readAccounts();
@@ -197,7 +212,12 @@ public record BoundedCounter(Shard shard, DotStore writes) {
         return writeAccount(accounts, replica, accountOf(accounts, replica).withAdded(amount));
     }
 
-    /** The delta that takes an amount away at {@code replica}; empty if it has no right to do so. */
+    /**
+     * Returns the delta with which {@code replica} subtracts the amount, or an empty delta if its rights are
+     * insufficient.
+     *
+     * @throws IllegalArgumentException if the amount is not positive
+     */
     public Delta removed(long replica, long amount) {
         requirePositive(amount);
         SortedMap<Long, Account> accounts = readAccounts();
@@ -206,14 +226,23 @@ public record BoundedCounter(Shard shard, DotStore writes) {
                 : writeAccount(accounts, replica, accountOf(accounts, replica).withRemoved(amount));
     }
 
-    /** The delta that gives back an amount that {@code replica} has taken away, and with it the rights. */
+    /**
+     * Returns the delta that undoes an earlier subtraction by {@code replica} and restores its rights.
+     *
+     * @throws IllegalArgumentException if the amount is not positive
+     */
     public Delta returned(long replica, long amount) {
         requirePositive(amount);
         SortedMap<Long, Account> accounts = readAccounts();
         return writeAccount(accounts, replica, accountOf(accounts, replica).withRemoved(-amount));
     }
 
-    /** The delta by which {@code replica} gives rights to another; empty if it has fewer, or the other has no account. */
+    /**
+     * Returns the delta with which {@code replica} transfers rights to {@code recipient}. The delta is empty if the
+     * replica's rights are insufficient, or if the recipient has no account or is the replica itself.
+     *
+     * @throws IllegalArgumentException if the amount is not positive
+     */
     public Delta given(long replica, long recipient, long amount) {
         requirePositive(amount);
         SortedMap<Long, Account> accounts = readAccounts();
@@ -223,8 +252,9 @@ public record BoundedCounter(Shard shard, DotStore writes) {
     }
 
     /**
-     * The delta by which {@code replica} says that others, or itself, take nothing any more, so that their rights can go to somebody
-     * else; empty if that was said of all that have an account.
+     * Returns the delta with which {@code replica} declares that the given replicas will never subtract again, so that
+     * their rights can be taken over. A replica may release itself. The delta is empty if each of them is already
+     * released or has no account.
      */
     public Delta released(long replica, Collection<Long> replicas) {
         SortedMap<Long, Account> accounts = readAccounts();
@@ -237,11 +267,13 @@ public record BoundedCounter(Shard shard, DotStore writes) {
     }
 
     /**
-     * The delta by which {@code replica} takes over the accounts of replicas that have departed, with all their rights. Only one
-     * replica may do that, and only once nobody can learn more of theirs, nor it of gifts to them.
+     * Returns the delta with which {@code replica} takes over the accounts and rights of departed replicas. Only one
+     * replica may do this, and only after no more writes of the departed replicas, or transfers to them, can arrive.
      *
-     * <p>An account with rights that nobody has {@link #released} stays: its replica may have used them without anybody having heard,
-     * or still do so, cut off from the others.
+     * <p>An account that still has rights is left alone until it is {@link #released}: its replica may have used them
+     * without replicating the write, or may still be using them behind a partition.
+     *
+     * @param departed the dots of the departed replicas
      */
     public Delta retired(long replica, CausalContext departed) {
         SortedMap<Long, Account> accounts = readAccounts();
@@ -284,7 +316,7 @@ public record BoundedCounter(Shard shard, DotStore writes) {
         return accounts.getOrDefault(replica, Account.EMPTY);
     }
 
-    /** By replica, its latest. */
+    /** Decodes the latest account of each replica. */
     private SortedMap<Long, Account> readAccounts() {
         SortedMap<Long, Account> accounts = new TreeMap<>();
         writes.latest().forEach((replica, write) -> accounts.put(replica, Account.decode(write.content())));

@@ -1,14 +1,17 @@
 package dev.muster.crdt;
 
-/** The bounded counters of this node, by key. Safe for use from any thread. They cannot be in a map, as nobody could delete them there. */
+/**
+ * Provides handles on bounded counters by key. Bounded counters cannot be nested in a map, because they cannot be
+ * deleted. Thread safe.
+ */
 @FunctionalInterface
 public interface BoundedCounters {
     /**
-     * A handle on the bounded counter with this key, which starts at zero the first time any node uses it.
+     * Returns a handle on the bounded counter with this key. A new counter starts at zero.
      *
      * @param key 1 byte to 1 KiB in UTF-8
      * @throws IllegalArgumentException if the key is empty, too large, or contains U+0000
-     * @throws IllegalStateException if the key holds another type and not this one, as far as this node has seen
+     * @throws WrongType if, in this node's copy, the key holds data of another type and none of this type
      */
     BoundedCounterHandle get(String key);
 }

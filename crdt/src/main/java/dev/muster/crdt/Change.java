@@ -1,9 +1,11 @@
 package dev.muster.crdt;
 
 /**
- * What replicated data was at some moment after it had changed.
+ * An element of the stream returned by {@link Replicated#changes()}: a value and the position from which to resume.
  *
- * @param value as this node saw it
- * @param token covers the value; {@link Replicated#changes(SessionToken, java.time.Duration)} goes on from it, on any node
+ * @param value the value in this node's copy after a change
+ * @param token a session token that covers the value; pass it to {@link Replicated#changes(SessionToken,
+ *     java.time.Duration)} on any node to resume the stream
+ * @param <V> the type of the value
  */
 public record Change<V>(V value, SessionToken token) {}

@@ -11,8 +11,8 @@ import org.apache.pekko.stream.stage.GraphStageLogic;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values of a slot as a stream, by the same signals as those for a listener. Nothing is kept for the reader: when it wants a
- * value, it gets the one there is.
+ * A Pekko Streams source that emits the values of one key, driven by the same signals as listeners. It buffers nothing:
+ * when there is demand, it emits the current value.
  */
 final class ChangesStage<V> extends GraphStage<SourceShape<Change<V>>> {
     private static final int MAX_READ_ATTEMPTS = 10;
@@ -22,7 +22,7 @@ final class ChangesStage<V> extends GraphStage<SourceShape<Change<V>>> {
     private final SlotHandle<V> handle;
     private final SessionToken resumeToken;
 
-    /** From now on, but not what the last token was given out with. */
+    /** Creates a source that skips the first value if it is the one for which {@code resumeToken} was issued. */
     ChangesStage(SlotHandle<V> handle, SessionToken resumeToken) {
         this.handle = handle;
         this.resumeToken = resumeToken;
@@ -70,7 +70,7 @@ final class ChangesStage<V> extends GraphStage<SourceShape<Change<V>>> {
             } else if (isAvailable(out)) {
                 try {
                     pushIfChanged();
-                } catch (Exception unreadable) { // Kotlin code throws checked exceptions undeclared
+                } catch (Exception unreadable) { // Kotlin code can throw checked exceptions without declaring them.
                     failStage(unreadable);
                 }
             }
@@ -79,7 +79,7 @@ final class ChangesStage<V> extends GraphStage<SourceShape<Change<V>>> {
         private void pushIfChanged() {
             boolean isResuming = lastValue == null && resumeToken.content() != 0;
             Change<V> current = readValueAndToken();
-            // While somebody writes, a token covers more than one content, and cannot be compared.
+            // A token read during a concurrent write has no content hash to compare with, so read again.
             for (int attempts = 1;
                     isResuming && current.token().content() == 0 && attempts < MAX_READ_ATTEMPTS;
                     attempts++) {
@@ -93,7 +93,9 @@ final class ChangesStage<V> extends GraphStage<SourceShape<Change<V>>> {
             }
         }
 
-        /** The token is joined of one from before and one from after, or it could miss a change in between. */
+        /**
+         * Combines the tokens from before and after reading the value, so that a concurrent change cannot go unnoticed.
+         */
         private Change<V> readValueAndToken() {
             SessionToken before = handle.token();
             V value = handle.currentValue();

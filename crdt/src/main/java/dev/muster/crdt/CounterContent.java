@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What a replica writes to a {@link PNCounter}: a total of its own, or a reset of the totals it sees. */
+/**
+ * The content of a write to a {@link PNCounter}: either the writing replica's running total, or a reset of the totals
+ * that it has observed.
+ */
 sealed interface CounterContent {
     int VERSION = 1;
     int PLAIN = 0;
@@ -18,10 +21,10 @@ sealed interface CounterContent {
     int MIN_MARKER_BYTES = 2;
 
     /**
-     * How far a replica had counted.
+     * A replica's running total as of one of its writes.
      *
-     * @param sequence number of its write that said so
-     * @param total what it said
+     * @param sequence the sequence number of the write
+     * @param total the total in that write
      */
     record Marker(long sequence, long total) {
         static Marker latest(Marker left, Marker right) {
@@ -38,11 +41,12 @@ sealed interface CounterContent {
     }
 
     /**
-     * All that a replica has added, since its first write to the counter.
+     * The sum of everything that a replica has added since its first write to the counter.
      *
-     * @param baseline its first write, or the last of which a reset is part of this total, with what was reset by then
-     * @param takeovers replicas that have departed and whose totals are part of this one, as long as a reset may arrive that has
-     *     seen theirs and not this
+     * @param baseline the point from which the total counts: the replica's first write, or the latest write whose reset
+     *     is already accounted for here, with the amount reset up to then
+     * @param takeovers the departed replicas whose totals are included in this one. They are listed as long as a reset
+     *     can still arrive that observed their totals but not this one.
      */
     record Total(long total, Marker baseline, List<Takeover> takeovers) implements CounterContent {
         public Total {
@@ -69,15 +73,16 @@ sealed interface CounterContent {
     }
 
     /**
-     * A replica whose total is part of another's.
+     * Records that a departed replica's total was merged into another replica's total.
      *
-     * @param takeoverSequence the other's write that took it over
-     * @param baseline what of it had been reset by then
-     * @param last what it had reached
+     * @param replica the departed replica
+     * @param takeoverSequence the sequence number of the write that took the total over
+     * @param baseline the part of the departed replica's total that had been reset by then
+     * @param last the departed replica's final total
      */
     record Takeover(long replica, long takeoverSequence, Marker baseline, Marker last) {}
 
-    /** What a reset has seen, by replica. */
+    /** A reset of the counter, with the total of each replica that the reset observed. */
     record Reset(SortedMap<Long, Marker> observed) implements CounterContent {
         @Override
         public byte[] encode() {
@@ -87,7 +92,10 @@ sealed interface CounterContent {
         }
     }
 
-    /** Whether more than a number has to be kept for the sake of what may be under way. */
+    /**
+     * Returns whether the content has reset or takeover metadata, which is needed only while concurrent writes may be
+     * in flight.
+     */
     static boolean isUnsettled(byte[] content) {
         CounterContent decoded = decode(content);
         return decoded instanceof Reset || (decoded instanceof Total total && !total.takeovers.isEmpty());

@@ -1,24 +1,35 @@
 package dev.muster.crdt;
 
 /**
- * A handle on one replicated counter. Writes are immediate and local and reach the other nodes in the background; they
- * never ask an actor and never wait for the network. Beyond the range of a long the value wraps around. Safe for use from any
- * thread.
+ * A handle on a replicated counter. Writes take effect locally at once and are replicated in the background; they never
+ * wait for an actor or the network. The value wraps around when it overflows a {@code long}. Thread safe.
+ *
+ * <pre>{@code
+ * CounterHandle visits = crdts.counters().get("visits");
+ * visits.increment();
+ * long total = visits.value();
+ * }</pre>
  */
 public interface CounterHandle extends ReplicatedNumber, Deletable {
-    /** Adds one. */
+    /** Adds one to the counter. */
     default void increment() {
         add(1);
     }
 
-    /** Takes one away. */
+    /** Subtracts one from the counter. */
     default void decrement() {
         add(-1);
     }
 
-    /** Adds an amount, which may be negative; zero changes nothing and sends nothing. Threads that add do not wait for each other. */
+    /**
+     * Adds an amount, which may be negative. Adding zero has no effect and sends no message. Concurrent callers do not
+     * block each other.
+     */
     void add(long amount);
 
-    /** Takes back all that this node has seen added, once, also if others do so at the same time. What they add meanwhile stays. */
+    /**
+     * Resets the counter by undoing all additions that this node has observed. Concurrent resets undo each addition
+     * only once, and concurrent additions on other nodes are kept.
+     */
     void reset();
 }

@@ -1,16 +1,18 @@
 package dev.muster.crdt;
 
-/** The replicated counters of this node, by key. Safe for use from any thread. */
+/** Provides handles on replicated counters by key. Thread safe. */
 public interface Counters {
     /**
-     * A handle on the counter with this key, which starts at zero the first time any node uses it.
+     * Returns a handle on the counter with this key. A new counter starts at zero.
      *
-     * @param key 1 byte to 1 KiB in UTF-8, together with the keys of the maps it is in
+     * @param key 1 byte to 1 KiB in UTF-8, including the keys of any enclosing maps
      * @throws IllegalArgumentException if the key is empty, too large, or contains U+0000
-     * @throws WrongType if the key holds another type and not this one, as far as this node has seen
+     * @throws WrongType if, in this node's copy, the key holds data of another type and none of this type
      */
     CounterHandle get(String key);
 
-    /** The same for a counter that only goes up. */
+    /**
+     * Returns a handle on the grow-only counter with this key. The key rules and exceptions are those of {@link #get}.
+     */
     GrowOnlyCounterHandle growOnly(String key);
 }

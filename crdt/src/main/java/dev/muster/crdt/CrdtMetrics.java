@@ -1,13 +1,14 @@
 package dev.muster.crdt;
 
 /**
- * What the replication of this node has done and dropped since it started.
+ * A snapshot of this node's replication statistics. The counts are cumulative since the node started.
  *
- * @param sentMessages handed to the transport
- * @param receivedMessages accepted from other nodes
- * @param malformedFrames dropped because they could not be decoded
- * @param strayFrames dropped because they were meant for another incarnation of this node, or came from no member
- * @param bufferedBytes sent and not yet acknowledged
+ * @param sentMessages the number of messages passed to the transport
+ * @param receivedMessages the number of messages accepted from other nodes
+ * @param malformedFrames the number of frames dropped because they could not be decoded
+ * @param strayFrames the number of frames dropped because they were addressed to another incarnation of this node or
+ *     came from a non-member
+ * @param bufferedBytes the number of bytes currently sent but not acknowledged
  */
 public record CrdtMetrics(
         long sentMessages, long receivedMessages, long malformedFrames, long strayFrames, long bufferedBytes) {}

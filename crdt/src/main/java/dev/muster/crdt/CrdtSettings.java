@@ -3,22 +3,26 @@ package dev.muster.crdt;
 import java.time.Duration;
 
 /**
- * How the replicated data is kept equal between nodes.
+ * Settings for the replication of CRDTs. They are set in code and have no configuration keys; the defaults below are
+ * those of {@link #lan()}.
  *
- * @param flushInterval how long local writes are collected before they are sent. Shorter shows writes elsewhere sooner,
- *     longer joins more of them into one message. 1 ms to 10 s, default 20 ms.
- * @param retransmitAfter how long to wait for an acknowledgement before sending again; up to eight times as long for a
- *     neighbor that stays silent. Set it above the 99th percentile of the round trip. Not shorter than {@code
- *     flushInterval}; default 300 ms.
- * @param digestInterval how often this node asks each neighbor whether they differ, as the safety net under the deltas; down to a
- *     quarter as often while they do not. Not shorter than {@code retransmitAfter}; default 1 s.
- * @param bufferBytes how much is remembered of what was replaced and removed until all neighbors know, in bytes. One that was
- *     silent for longer finds it out by comparing digests. 64 KiB to 1 GiB, default 8 MiB.
- * @param maxClockDrift how far another node's clock may be ahead and still be followed by ours. Data from further ahead is
- *     taken, but does not move our clock. 1 ms to 1 h, default 60 s.
- * @param hideAfter how long a member may be unreachable before its presence entries are hidden. They come back with it, but each
- *     time it happens again, only once the member has been reachable for a while: at first for as long as this, then twice as
- *     long each time, up to 16 times. Longer than the pauses your nodes make, or their sessions vanish in them. 0 to 1 h, default 5 s.
+ * @param flushInterval how long local writes are batched before they are sent. A shorter interval makes writes visible
+ *     on other nodes sooner; a longer one combines more writes into each message. 1 ms to 10 s; default 20 ms.
+ * @param retransmitAfter how long to wait for an acknowledgment before resending. The wait grows to eight times this
+ *     value for a member that does not respond. Set it above the 99th percentile of the round-trip time. From
+ *     {@code flushInterval} to 1 minute; default 300 ms.
+ * @param digestInterval how often this node compares digests with each peer to repair differences that deltas missed
+ *     (anti-entropy). The interval grows to four times this value while no differences are found. From
+ *     {@code retransmitAfter} to 1 h; default 1 s.
+ * @param bufferBytes how many bytes of metadata about overwritten and removed data are kept until all members have
+ *     received it. A member that is unresponsive for longer catches up by comparing digests. 64 KiB to 1 GiB; default 8
+ *     MiB.
+ * @param maxClockDrift how far ahead another node's timestamp may be and still advance this node's hybrid logical
+ *     clock. Data with a later timestamp is accepted but does not advance the clock. 1 ms to 1 h; default 60 s.
+ * @param hideAfter how long a member may be unreachable before its presence entries are hidden. They reappear when the
+ *     member is reachable again. If the member is hidden repeatedly, it must first stay reachable for this long, and
+ *     for twice as long each further time, up to 16 times this value. Choose a value above your nodes' longest pauses,
+ *     or their sessions disappear during those pauses. 0 to 1 h; default 5 s.
  */
 public record CrdtSettings(
         Duration flushInterval,
@@ -28,7 +32,11 @@ public record CrdtSettings(
         Duration maxClockDrift,
         Duration hideAfter) {
 
-    /** Checks every value and their relations. */
+    /**
+     * Validates the settings.
+     *
+     * @throws IllegalArgumentException if a value is outside its range
+     */
     public CrdtSettings {
         requireBetween("flushInterval", flushInterval, Duration.ofMillis(1), Duration.ofSeconds(10));
         requireBetween("retransmitAfter", retransmitAfter, flushInterval, Duration.ofMinutes(1));
@@ -40,7 +48,7 @@ public record CrdtSettings(
         }
     }
 
-    /** The default of every value, for nodes in one data center. */
+    /** Returns the default settings, which suit nodes in one data center. */
     public static CrdtSettings lan() {
         return new CrdtSettings(
                 Duration.ofMillis(20),
@@ -51,7 +59,10 @@ public record CrdtSettings(
                 Duration.ofSeconds(5));
     }
 
-    /** For nodes on one machine: changes and new nodes are seen sooner. */
+    /**
+     * Returns settings for nodes on one machine, with which changes propagate and new nodes catch up sooner: a flush
+     * interval of 10 ms, retransmission after 200 ms, and a digest interval of 500 ms.
+     */
     public static CrdtSettings local() {
         return new CrdtSettings(
                 Duration.ofMillis(10),
@@ -62,17 +73,17 @@ public record CrdtSettings(
                 Duration.ofSeconds(5));
     }
 
-    /** The same with another flush interval. */
+    /** Returns a copy with a different {@link #flushInterval()}. */
     public CrdtSettings withFlushInterval(Duration interval) {
         return new CrdtSettings(interval, retransmitAfter, digestInterval, bufferBytes, maxClockDrift, hideAfter);
     }
 
-    /** The same with another digest interval. */
+    /** Returns a copy with a different {@link #digestInterval()}. */
     public CrdtSettings withDigestInterval(Duration interval) {
         return new CrdtSettings(flushInterval, retransmitAfter, interval, bufferBytes, maxClockDrift, hideAfter);
     }
 
-    /** The same with another bound on what is remembered for neighbors. */
+    /** Returns a copy with a different {@link #bufferBytes()}. */
     public CrdtSettings withBufferBytes(int bytes) {
         return new CrdtSettings(flushInterval, retransmitAfter, digestInterval, bytes, maxClockDrift, hideAfter);
     }

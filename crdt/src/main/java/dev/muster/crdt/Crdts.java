@@ -43,21 +43,32 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The replicated data of one node: counters, sets, registers and presence, written here at once and equal everywhere soon. What a
- * change costs follows the change, not the size of what is changed.
- * Every member holds everything. Data lives as long as some member does, unless its key is durable.
+ * The entry point to a node's replicated data: counters, sets, registers, flags, maps and presence.
  *
- * <p>Safe for use from any thread.
+ * <p>Writes take effect locally at once and are replicated in the background, so all members eventually converge. The
+ * cost of a write depends on the size of the change, not of the value. Every member holds a full copy of all data. Data
+ * survives as long as at least one member is running; only durable keys survive a restart of the whole cluster.
+ *
+ * <pre>{@code
+ * CounterHandle visits = crdts.counters().get("visits");
+ * visits.increment();
+ * crdts.flush(Level.MAJORITY, Duration.ofSeconds(3)).toCompletableFuture().join();
+ * }</pre>
+ *
+ * <p>Thread safe. Stages that have to wait are completed on a dedicated thread pool, so their callbacks may block.
  */
 public final class Crdts implements Values, AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Crdts.class);
 
     private static final long REPLY_GRACE_MILLIS = 1000;
 
-    /** Where Pekko's own actors run: applications block the others. */
+    /** The dispatcher of Pekko's own actors. Application code can block the other dispatchers. */
     private static final String INTERNAL_DISPATCHER = "pekko.actor.internal-dispatcher";
 
-    /** How long a node that stops waits for the store; a phase of the shutdown has five seconds. */
+    /**
+     * How long a stopping node waits for its writes to be stored. It is below the five-second timeout of a shutdown
+     * phase.
+     */
     private static final Duration FINAL_FLUSH_TIMEOUT = Duration.ofSeconds(4);
 
     private final CrdtStore store;
@@ -94,7 +105,8 @@ public final class Crdts implements Values, AutoCloseable {
                 ReplicatorActor.create(self, store, dependencies, stats, settings, stopped),
                 ReplicatorActor.NAME,
                 DispatcherSelector.fromConfig(INTERNAL_DISPATCHER));
-        // What is written here would never leave a node without its replicator, so that must not live on and look well.
+        // Without the replicator, local writes would never be replicated, so terminate the node rather than let it
+        // appear healthy.
         CompletableFuture<Void> unused = stopped.thenRun(() -> {
             if (!isClosed.get()) {
                 system.terminate();
@@ -113,37 +125,41 @@ public final class Crdts implements Values, AutoCloseable {
     }
 
     /**
-     * Starts the replication on a node; once per actor system. When that leaves the cluster by Pekko's coordinated shutdown, which a SIGTERM
-     * begins, the replication ends as by {@link #close}, after the shards have been handed over.
+     * Starts replication without durable keys. Call this method once per actor system. When the node leaves the cluster
+     * through Pekko's coordinated shutdown, for example after a SIGTERM, replication stops as if by {@link #close} once
+     * the entity shards have been handed off.
      *
-     * @param system with the cluster provider
-     * @param membership of the same system; stays the caller's to close
+     * @param system an actor system that uses the cluster provider
+     * @param membership the membership of the same system; the caller remains responsible for closing it
+     * @throws IllegalArgumentException if the system has durable-key roles
      */
     public static Crdts start(ActorSystem<?> system, Membership membership, CrdtSettings settings) {
         return createAndRegisterShutdown(system, membership, settings, null);
     }
 
     /**
-     * The same for a node with durable keys.
+     * Starts replication with durable keys. Otherwise the same as {@link #start(ActorSystem, Membership,
+     * CrdtSettings)}.
      *
-     * @param system has the {@link #roles} of these keys
-     * @param log the same for all members
+     * @param system an actor system whose cluster roles include the {@link #roles} for the durable keys
+     * @param log the log in which the durable keys are stored; all members must use the same one
+     * @throws IllegalArgumentException if the system has no durable-key roles
      */
     public static Crdts start(ActorSystem<?> system, Membership membership, CrdtSettings settings, DurableLog log) {
         return createAndRegisterShutdown(system, membership, settings, log);
     }
 
-    /** Starts the actor, subscribes it to the membership, and has it end when the node leaves the cluster. */
+    /** Creates the instance and registers the coordinated shutdown tasks that flush and stop it. */
     private static Crdts createAndRegisterShutdown(
             ActorSystem<?> system, Membership membership, CrdtSettings settings, @Nullable DurableLog durableLog) {
         Crdts node = new Crdts(system, membership, settings, durableLog);
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
-        // While the node is still up, so that it can become the writer if the others stop, too.
+        // Flush while the node is still Up, so that it can become the log writer if the other members are stopping too.
         shutdown.addTask(
                 CoordinatedShutdown.PhaseServiceStop(),
                 "muster-durable-keys",
                 () -> isDowned(shutdown) ? CompletableFuture.completedFuture(Done.done()) : node.flushDurableWrites());
-        // Not earlier: entities may write while they leave memory.
+        // Do not stop in an earlier phase, because entities can write while they passivate.
         shutdown.addTask(
                 CoordinatedShutdown.PhaseClusterLeave(),
                 "muster-replicated-data",
@@ -152,10 +168,12 @@ public final class Crdts implements Values, AutoCloseable {
     }
 
     /**
-     * The cluster roles by which a node tells the others what its replication does.
+     * Returns the Pekko cluster roles with which a node advertises its durable keys, and its ability to relay changes,
+     * to other members.
      *
-     * @param durableKeys how the keys begin that are to be stored: at most 64 prefixes of 1 to 128 bytes, or {@code *} for all keys
-     * @throws IllegalArgumentException if they are no such prefixes
+     * @param durableKeys the prefixes of the keys to store: at most 64 prefixes of 1 to 128 bytes each, or {@code *}
+     *     for all keys. Corresponds to {@code muster.durable-keys}, which is empty by default.
+     * @throws IllegalArgumentException if there are too many prefixes or one is invalid
      */
     public static List<String> roles(List<String> durableKeys) {
         List<String> roles = new ArrayList<>(
@@ -165,17 +183,19 @@ public final class Crdts implements Values, AutoCloseable {
     }
 
     /**
-     * Ends when this node has joined and has what was stored of durable keys; at once if it has none. Fails with an {@link
-     * IllegalStateException} that says why if that takes too long.
+     * Returns a stage that completes once this node has joined the cluster and received the stored state of the durable
+     * keys. It completes immediately if the node has no durable keys. It fails with an {@link IllegalStateException}
+     * that gives the reason if the timeout expires, the log is corrupt, or the node stops.
      *
-     * @param timeout positive, at most 100 days
+     * @param timeout positive and at most 100 days
      */
     public CompletionStage<Void> restored(Duration timeout) {
         DurableLogClient logClient = log;
         if (logClient == null) {
             return CompletableFuture.completedFuture(null);
         }
-        // Sessions wait until the node is level with all, which the writer is with nobody before it has merged.
+        // A session catch-up waits until this node is in sync with all members, which cannot happen before the log
+        // writer has merged the log.
         CompletionStage<Void> synced = sendRequest(
                 promise -> new ReplicatorActor.CatchUpWithToken(SessionToken.NONE, timeout, promise), timeout);
         CompletionStage<Void> ended = stopped.thenCompose(
@@ -221,7 +241,7 @@ public final class Crdts implements Values, AutoCloseable {
         return values.maps();
     }
 
-    /** The bounded counters. */
+    /** Returns the bounded counters, which never fall below zero. */
     public BoundedCounters boundedCounters() {
         return key -> new SlotBoundedCounter(
                 store.slot(CrdtStore.requireValidKey(null, key, Key.Type.BOUNDED_COUNTER)),
@@ -231,29 +251,32 @@ public final class Crdts implements Values, AutoCloseable {
     }
 
     /**
-     * The presence of a topic. Keep it if you read it often: what it has found out of who is present goes with it.
+     * Returns the presence of a topic. If you read it often, keep the returned object, because it caches the decoded
+     * sessions.
      *
-     * @param topic 1 byte to 1 KiB in UTF-8
-     * @throws IllegalArgumentException if the topic is empty or too long
+     * @param topic the name of the topic; 1 byte to 1 KiB in UTF-8
+     * @throws IllegalArgumentException if the name is empty, too long, or contains U+0000
      */
     public Presence presence(String topic) {
         return topics.topic(topic);
     }
 
     /**
-     * The topics in which somebody is present, each with the number of its sessions. For a look now and then: the time that it takes
-     * grows with all keys and sessions.
+     * Returns the number of sessions in each presence topic that has any. Intended for occasional inspection: it takes
+     * time linear in the total number of keys and sessions.
      */
     public SortedMap<String, Integer> presenceTopics() {
         return topics.countSessionsByTopic();
     }
 
     /**
-     * Ends when enough members have all that this node has written so far; fails with {@link LevelNotReached} if they do not say so
-     * in time, and at once if there are not as many. With {@link Level#STORED}, when its writes to durable keys are in the store.
+     * Waits until enough members have received everything that this node has written so far. With {@link Level#STORED},
+     * it instead waits until this node's writes to durable keys are in the store.
      *
-     * @param timeout positive, at most 100 days
-     * @throws IllegalStateException for {@link Level#STORED} on a node without durable keys
+     * @param timeout positive and at most 100 days
+     * @return a stage that fails with {@link LevelNotReached} if too few members acknowledge in time, or immediately if
+     *     the cluster has too few members
+     * @throws IllegalStateException if the level is {@link Level#STORED} and this node has no durable keys
      */
     public CompletionStage<Void> flush(Level level, Duration timeout) {
         if (level.equals(Level.STORED) && log == null) {
@@ -265,12 +288,14 @@ public final class Crdts implements Values, AutoCloseable {
     }
 
     /**
-     * Ends when this node has seen all that the token covers; at once if it has, which costs no message. What is read here from then
-     * on is not older than what the session has seen, and what is written here is written over it. Fails with {@link NotCaughtUp} if
-     * that takes too long, and at once when what is missing is lost; then nothing has changed.
+     * Waits until this node has received all writes that the token covers. If it already has, the stage completes
+     * immediately and no message is sent. Afterward, reads on this node are at least as recent as the session's, and
+     * writes on this node supersede what the session has read.
      *
-     * @param token of handles on any node
-     * @param timeout positive, at most 100 days. A node that has just joined needs some seconds until it can answer.
+     * @param token a token from handles on any node
+     * @param timeout positive and at most 100 days. Allow a few seconds on a node that has just joined.
+     * @return a stage that fails with {@link NotCaughtUp} on timeout, or immediately if the missing writes are lost. A
+     *     failure changes no data.
      */
     public CompletionStage<Void> catchUp(SessionToken token, Duration timeout) {
         CrdtStore.requireValidDuration("timeout", timeout);
@@ -281,36 +306,40 @@ public final class Crdts implements Values, AutoCloseable {
     }
 
     /**
-     * Ends when this node has all the data that enough members have, as it does some time after it has joined; fails with {@link
-     * LevelNotReached} if that takes too long, and at once if there are not as many. Where more than 32 members pass changes on
-     * for each other, those from which this node gets them stand for all.
+     * Waits until this node has received all the data that enough members have, for example after it has joined. In a
+     * cluster of more than 32 members, where changes are relayed, it is enough to catch up with this node's direct
+     * peers.
      *
-     * @param timeout positive
+     * @param timeout positive and at most 100 days
+     * @return a stage that fails with {@link LevelNotReached} on timeout, or immediately if the cluster has too few
+     *     members
+     * @throws IllegalArgumentException if the level is {@link Level#STORED}
      */
     public CompletionStage<Void> catchUp(Level level, Duration timeout) {
         requireMemberLevel(level);
         return sendRequest(promise -> new ReplicatorActor.CatchUpWithMembers(level, timeout, promise), timeout);
     }
 
-    /** What was done and dropped so far. */
+    /** Returns a snapshot of this node's replication statistics. */
     public CrdtMetrics metrics() {
         return stats.snapshot();
     }
 
     /**
-     * Ends this node's presence sessions, sends every other member what it was not sent yet, and stops the replication once
-     * they all have acknowledged it, or after a second; blocks until then, for two seconds at most. Each member is sent at
-     * most {@link CrdtSettings#bufferBytes} at once, and again what it does not acknowledge. Before all that, a node with durable keys waits up
-     * to five seconds until its writes are stored.
+     * Stops replication gracefully. A node with durable keys first waits up to five seconds for its writes to be
+     * stored. The method then closes this node's presence sessions, sends each member the writes that it has not been
+     * sent yet, and stops when all have acknowledged them or after one second. That step blocks for at most two
+     * seconds. Each member is sent at most {@link CrdtSettings#bufferBytes} at a time, and unacknowledged data is
+     * resent.
      *
-     * <p>Not guaranteed: that a member gets this node's last writes if it does not answer within the second, or had more than
-     * the buffer to get; what another member got reaches it all the same. Handles keep their last values and accept writes
-     * that nobody else will see.
+     * <p>A member may miss this node's last writes if it does not respond within the second or was more than one buffer
+     * behind. Writes that reached any other member still reach it eventually. After closing, handles keep their last
+     * values and accept writes, but those writes are not replicated.
      */
     @Override
     public void close() {
         flushDurableWrites().toCompletableFuture().join();
-        // Twice the actor's own limit, which it keeps to unless its thread does not run.
+        // Twice the actor's own timeout, which it exceeds only if its thread is starved.
         long timeoutMillis = 2 * ReplicatorActor.CLOSE_TIMEOUT.toMillis();
         try {
             stopReplication().get(timeoutMillis, TimeUnit.MILLISECONDS);
@@ -334,8 +363,11 @@ public final class Crdts implements Values, AutoCloseable {
         return sendRequest(promise -> new ReplicatorActor.Take(slot.key(), amount, timeout, promise), timeout);
     }
 
-    /** The actor keeps to the timeout, unless it has stopped. */
-    @SuppressWarnings("FutureReturnValueIgnored") // both futures serve the promise alone
+    /**
+     * Sends a command to the replicator and returns its promise. The actor enforces the timeout; the fallback timer
+     * here covers an actor that has stopped.
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // Both futures only exist to complete or clean up after the promise.
     private <T> CompletionStage<T> sendRequest(
             Function<CompletableFuture<T>, ReplicatorActor.Command> command, Duration timeout) {
         CrdtStore.requireValidDuration("timeout", timeout);
@@ -351,7 +383,10 @@ public final class Crdts implements Values, AutoCloseable {
         return promise;
     }
 
-    /** Does what {@link #close} does, and does not wait for it; nor does the shutdown of a downed node, to which nobody listens. */
+    /**
+     * Stops replication like {@link #close}, but without blocking. The shutdown of a downed node does not wait for the
+     * result, because other members ignore its messages.
+     */
     private CompletionStage<Done> stopOnClusterLeave(CoordinatedShutdown shutdown) {
         CompletionStage<Done> ended = stopReplication();
         return isDowned(shutdown) ? CompletableFuture.completedFuture(Done.done()) : ended;

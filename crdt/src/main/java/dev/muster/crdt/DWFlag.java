@@ -7,15 +7,18 @@ import dev.muster.crdt.causal.Shard;
 import dev.muster.membership.wire.Pure;
 
 /**
- * A flag in which disabling wins: it is enabled while only writes that enabled it are in force, and some is. A view of one key of
- * a shard.
+ * An immutable view of a disable-wins flag. The flag is enabled if it has at least one live write and all its live
+ * writes enabled it.
+ *
+ * @param shard the shard that contains the flag
+ * @param writes the live writes of the flag's key
  */
 @Pure
 public record DWFlag(Shard shard, DotStore writes) implements Flag {
     private static final byte[] DISABLED = {0};
     private static final byte[] ENABLED = {1};
 
-    /** The flag with this key. */
+    /** Returns a view of the flag that the shard holds under this key. */
     public static DWFlag in(Shard shard, Key key) {
         return new DWFlag(shard, shard.key(key));
     }

@@ -1,11 +1,14 @@
 package dev.muster.crdt;
 
-/** What can be deleted as a whole. */
+/** A replicated value that can be deleted as a whole. */
 public interface Deletable {
     /**
-     * Deletes the value as far as this node has seen it; immediate and local. What others write at the same time stays. Nothing is
-     * left on any node in the end, and the key can be used again at once. A value of more than 1024 elements goes in steps, between
-     * which other threads write, and may see a part of it.
+     * Deletes the value by undoing all writes that this node has observed; concurrent writes on other nodes are kept.
+     * The deletion takes effect locally at once, and the key can be reused immediately. It eventually leaves no
+     * tombstone on any node.
+     *
+     * <p>A value with more than 1024 elements is deleted in batches. Other threads can write between the batches and
+     * may see a partially deleted value.
      */
     void delete();
 }

@@ -6,12 +6,17 @@ import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.membership.wire.Pure;
 
-/** A flag in which enabling wins: it is enabled while some write that enabled it is in force. A view of one key of a shard. */
+/**
+ * An immutable view of an enable-wins flag. The flag is enabled as long as at least one write that enabled it is live.
+ *
+ * @param shard the shard that contains the flag
+ * @param writes the live writes of the flag's key
+ */
 @Pure
 public record EWFlag(Shard shard, DotStore writes) implements Flag {
     private static final byte[] ENABLED = {};
 
-    /** The flag with this key. */
+    /** Returns a view of the flag that the shard holds under this key. */
     public static EWFlag in(Shard shard, Key key) {
         return new EWFlag(shard, shard.key(key));
     }

@@ -7,12 +7,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 
 /**
- * How a value of a set or register becomes bytes and back. Equal values must give equal bytes, on every node and in every
- * release that shares the key.
+ * A codec for the elements of a replicated set or the values of a register. Equal values must encode to equal bytes on
+ * every node and in every release that uses the key.
  *
- * @param encode value to bytes, at most 64 KiB; must not keep the array
- * @param decode bytes to value; may throw when they were written by another element type
- * @param <T> type of the value
+ * @param encode converts a value to at most 64 KiB; it must not retain the returned array
+ * @param decode converts bytes to a value; it may throw if the bytes were written by a different codec
+ * @param <T> the type of the values
  */
 public record Element<T>(Function<T, byte[]> encode, Function<byte[], T> decode) {
     private static final Element<String> STRINGS =
@@ -23,40 +23,49 @@ public record Element<T>(Function<T, byte[]> encode, Function<byte[], T> decode)
     private static final Element<byte[]> BYTES = new Element<>(byte[]::clone, byte[]::clone);
 
     /**
-     * Records, Kotlin data classes, enums and sealed interfaces of them, made of anything that the state of an entity may contain.
+     * Returns a codec derived from a record, Kotlin data class, enum, or sealed interface of such types. The class may
+     * contain any type that an entity's state may contain.
      *
      * <pre>{@code
      * record Seat(String row, int number) {}
-     *
      * node.sets().get("taken", Element.of(Seat.class)).add(new Seat("F", 12));
      * }</pre>
      *
-     * <p>The bytes do not depend on the name of the class, on the order of its components, or on the iteration order of its sets and maps. A later
-     * release may add a component: a value in which it is null, 0 or false remains the same element. The result is cached for each class.
+     * <p>The bytes do not depend on the name of the class, the order of its components, or the iteration order of its
+     * sets and maps. A later release may add a component: a value in which it is null, 0 or false remains the same
+     * element. The result is cached for each class.
      *
      * @throws IllegalArgumentException if the class contains a type that cannot be encoded
-     * @throws IllegalStateException if {@code muster-runtime}, which has the encoding, is not on the class path
+     * @throws IllegalStateException if {@code muster-runtime}, which implements the encoding, is not on the class path
      */
     public static <T> Element<T> of(Class<T> type) {
         return DerivedElements.forClass(type);
     }
 
-    /** Strings, as UTF-8. */
+    /** Returns a codec that encodes strings as UTF-8. */
     public static Element<String> strings() {
         return STRINGS;
     }
 
-    /** Long integers, as eight bytes. */
+    /** Returns a codec that encodes longs as eight big-endian bytes. */
     public static Element<Long> longs() {
         return LONGS;
     }
 
-    /** Raw bytes. Arrays of a set compare by identity in Java, so ask {@link SetHandle#contains} instead of the values. */
+    /**
+     * Returns a codec for raw bytes. Java compares arrays by identity, so test membership with
+     * {@link SetHandle#contains} rather than on the set of values.
+     */
     public static Element<byte[]> bytes() {
         return BYTES;
     }
 
-    /** Values that have a text form, such as enums and identifiers. */
+    /**
+     * Returns a codec for values that have a string representation, such as enums and identifiers.
+     *
+     * @param format converts a value to a string; equal values must produce equal strings
+     * @param parse the inverse of {@code format}
+     */
     public static <T> Element<T> text(Function<T, String> format, Function<String, T> parse) {
         return new Element<>(
                 value -> encodeUtf8(format.apply(value)),

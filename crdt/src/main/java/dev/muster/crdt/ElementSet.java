@@ -3,20 +3,26 @@ package dev.muster.crdt;
 import dev.muster.crdt.causal.Delta;
 import java.util.function.Consumer;
 
-/** A replicated set, as it is in one shard. They differ in who wins when an element is added and removed at the same time. */
+/**
+ * An immutable view of a replicated set in one shard. The implementations differ in how they resolve a concurrent
+ * addition and removal of an element.
+ */
 public sealed interface ElementSet permits AWSet, RWSet, GSet {
-    /** The delta that adds an element at {@code replica}. */
+    /** Returns the delta with which {@code replica} adds the element. */
     Delta added(long replica, byte[] element);
 
-    /** The delta that removes an element at {@code replica}; empty if that can have no effect. */
+    /**
+     * Returns the delta with which {@code replica} removes the element, or an empty delta if the removal can have no
+     * effect.
+     */
     Delta removed(long replica, byte[] element);
 
-    /** Whether the element is in the set. */
+    /** Returns whether the element is in the set. */
     boolean contains(byte[] element);
 
-    /** Number of elements. */
+    /** Returns the number of elements. */
     int size();
 
-    /** Calls the visitor with each element in the order of their bytes. */
+    /** Passes each element to the visitor, ordered by its bytes. */
     void forEach(Consumer<byte[]> visitor);
 }

@@ -5,27 +5,32 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A replicated set, to be read. Safe for use from any thread.
+ * The read and delete operations that all replicated sets share. Thread safe.
  *
- * @param <T> type of the elements; two elements are the same when their bytes are
+ * @param <T> the type of the elements; two elements are equal if their encoded bytes are equal
  */
 public interface Elements<T> extends Replicated<Set<T>>, Deletable {
-    /** Whether the element is in the set as this node sees it. Wait-free, logarithmic in the size of the set. */
+    /**
+     * Returns whether this node's copy of the set contains the element. Wait-free, and logarithmic in the size of the
+     * set.
+     */
     boolean contains(T element);
 
-    /** The number of elements as this node sees them. Wait-free. */
+    /** Returns the number of elements in this node's copy of the set. Wait-free. */
     int size();
 
     /**
-     * The elements as this node sees them, unmodifiable, in the order of their bytes. Wait-free, linear in the size.
+     * Returns an unmodifiable snapshot of this node's copy of the set, ordered by the elements' encoded bytes.
+     * Wait-free, and linear in the size of the set.
      *
-     * @throws IllegalStateException if the {@link Element} cannot read an element another node added
+     * @throws IllegalStateException if the {@link Element} cannot decode an element that another node added
      */
     Set<T> values();
 
     /**
-     * Calls the listener with the elements now, then after changes; changes while it runs are joined into one call. Calls
-     * are serial, on a thread that may block. An exception from it is logged and ends nothing.
+     * Calls the listener with the current elements and again after each change. Changes made during a call are
+     * coalesced into one further call. Calls are serial and run on Pekko's blocking dispatcher, so the listener may
+     * block. If it throws, the exception is logged and the subscription continues.
      */
     Subscription subscribe(Consumer<Set<T>> listener);
 }

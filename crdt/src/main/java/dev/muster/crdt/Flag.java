@@ -2,14 +2,17 @@ package dev.muster.crdt;
 
 import dev.muster.crdt.causal.Delta;
 
-/** A replicated flag, as it is in one shard. The two differ in who wins when it is enabled and disabled at the same time. */
+/**
+ * An immutable view of a replicated boolean flag in one shard. The implementations differ in whether enabling or
+ * disabling wins when the two are concurrent.
+ */
 public sealed interface Flag permits EWFlag, DWFlag {
-    /** The delta that enables it at {@code replica}. */
+    /** Returns the delta with which {@code replica} enables the flag. */
     Delta enabled(long replica);
 
-    /** The delta that disables it at {@code replica}. */
+    /** Returns the delta with which {@code replica} disables the flag. */
     Delta disabled(long replica);
 
-    /** Whether it is enabled; not if nobody ever did. */
+    /** Returns whether the flag is enabled. A flag that was never written is disabled. */
     boolean isEnabled();
 }

@@ -1,17 +1,20 @@
 package dev.muster.crdt;
 
-/** The replicated flags of this node, by key. Safe for use from any thread. */
+/** Provides handles on replicated flags by key. Thread safe. */
 public interface Flags {
     /**
-     * A handle on the flag with this key, which is disabled the first time any node uses it. If it is enabled and disabled at the
-     * same time, it is enabled.
+     * Returns a handle on the enable-wins flag with this key: if it is enabled and disabled concurrently, it ends up
+     * enabled. A new flag is disabled.
      *
-     * @param key 1 byte to 1 KiB in UTF-8, together with the keys of the maps it is in
+     * @param key 1 byte to 1 KiB in UTF-8, including the keys of any enclosing maps
      * @throws IllegalArgumentException if the key is empty, too large, or contains U+0000
-     * @throws WrongType if the key holds another type and not this one, as far as this node has seen
+     * @throws WrongType if, in this node's copy, the key holds data of another type and none of this type
      */
     FlagHandle get(String key);
 
-    /** The same for a flag that is disabled if it is enabled and disabled at the same time. */
+    /**
+     * Returns a handle on the disable-wins flag with this key: if it is enabled and disabled concurrently, it ends up
+     * disabled. The key rules and exceptions are those of {@link #get}.
+     */
     FlagHandle disableWins(String key);
 }

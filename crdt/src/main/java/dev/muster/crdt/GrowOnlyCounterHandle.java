@@ -1,17 +1,17 @@
 package dev.muster.crdt;
 
 /**
- * A handle on one replicated counter that only goes up, so that who has read a value never reads a smaller one from the same node,
- * unless it is deleted. Writes are immediate and local. Safe for use from any thread.
+ * A handle on a replicated counter that only increases. Successive reads on one node never return a smaller value
+ * unless the counter is deleted. Writes take effect locally at once and are replicated in the background. Thread safe.
  */
 public interface GrowOnlyCounterHandle extends ReplicatedNumber, Deletable {
-    /** Adds one. */
+    /** Adds one to the counter. */
     default void increment() {
         add(1);
     }
 
     /**
-     * Adds an amount; zero changes nothing and sends nothing. Threads that add do not wait for each other.
+     * Adds an amount. Adding zero has no effect and sends no message. Concurrent callers do not block each other.
      *
      * @throws IllegalArgumentException if the amount is negative
      */

@@ -1,15 +1,16 @@
 package dev.muster.crdt;
 
 /**
- * A handle on one replicated set without removals. Writes are immediate and local. Safe for use from any thread.
+ * A handle on a replicated set that does not support removing elements. Writes take effect locally at once and are
+ * replicated in the background. Thread safe.
  *
- * @param <T> type of the elements; two elements are the same when their bytes are
+ * @param <T> the type of the elements; two elements are equal if their encoded bytes are equal
  */
 public interface GrowOnlySetHandle<T> extends Elements<T> {
     /**
-     * Adds an element; costs nothing if it is there.
+     * Adds an element. Adding an element that is already present does not grow the set.
      *
-     * @throws IllegalArgumentException if the element has more than 64 KiB; the set is unchanged then
+     * @throws TooLarge if the encoded element exceeds 64 KiB, in which case the set is unchanged
      */
     void add(T element);
 }

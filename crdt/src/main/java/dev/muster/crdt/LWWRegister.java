@@ -12,18 +12,26 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * A register in which the last write wins. Writes are totally ordered by hybrid time, then value, then replica, so all readers
- * agree whatever the clocks do (Shapiro et al. 2011, specification 8, with the tie broken by the value too). A view of one key
- * of a shard.
+ * An immutable view of a last-writer-wins register. Writes are totally ordered by hybrid logical time, then by value,
+ * then by replica, so all replicas pick the same winner regardless of clock skew. This follows Shapiro et al. 2011,
+ * specification 8, except that the value also breaks ties.
+ *
+ * @param shard the shard that contains the register
+ * @param writes the live writes of the register's key
  */
 @Pure
 public record LWWRegister(Shard shard, DotStore writes) {
-    /** The register with this key. */
+    /** Returns a view of the register that the shard holds under this key. */
     public static LWWRegister in(Shard shard, Key key) {
         return new LWWRegister(shard, shard.key(key));
     }
 
-    /** The delta that writes a value; {@code time} must be after {@link #time()}, as {@code HybridClock.next} gives it. */
+    /**
+     * Returns the delta with which {@code replica} sets the value.
+     *
+     * @param time the timestamp of the write, as returned by {@code HybridClock.next}
+     * @throws IllegalArgumentException if {@code time} is not after {@link #time()}
+     */
     public Delta written(HybridTime time, long replica, byte[] value) {
         if (time.compareTo(time()) <= 0) {
             throw new IllegalArgumentException("time must be after " + time() + ", was " + time);
@@ -35,24 +43,27 @@ public record LWWRegister(Shard shard, DotStore writes) {
         return shard.written(replica, writes.key(), content, writes.dots());
     }
 
-    /** When the value was written; zero if nobody has. */
+    /** Returns the timestamp of the current value, or {@link HybridTime#ZERO} if the register has no value. */
     public HybridTime time() {
         Write last = writes.last();
         return last == null ? HybridTime.ZERO : timeOf(last.content());
     }
 
-    /** The value written last; empty if nobody has written. */
+    /** Returns the most recently written value, or empty if the register has none. */
     public Optional<byte[]> value() {
         return Optional.ofNullable(writes.last())
                 .map(write -> Arrays.copyOfRange(write.content(), Long.BYTES, write.content().length));
     }
 
-    /** The time in the content of a write to a register. */
+    /** Extracts the timestamp from the content of a register write. */
     public static HybridTime timeOf(byte[] content) {
         return new HybridTime(ByteBuffer.wrap(content).getLong());
     }
 
-    /** Whether these bytes are the content of a write to a register, and leave room for a later time. */
+    /**
+     * Returns whether the bytes are valid content for a register write, with a timestamp that is not after
+     * {@link HybridTime#LATEST_ACCEPTED}.
+     */
     public static boolean isContent(byte[] bytes) {
         return bytes.length >= Long.BYTES
                 && ByteBuffer.wrap(bytes).getLong() >= 0

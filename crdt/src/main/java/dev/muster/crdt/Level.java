@@ -1,17 +1,22 @@
 package dev.muster.crdt;
 
-/** How many members must take part before a write counts as safe or a read as fresh; this node is one of them. */
+/**
+ * A consistency level: the number of members, including this node, that must acknowledge a flush or respond to a read.
+ */
 public final class Level {
-    /** This node alone. */
+    /** Requires only this node. */
     public static final Level LOCAL = new Level("LOCAL", 0, 1);
 
-    /** More than half of the members. What was flushed so is seen by whoever reads so, while the members stay the same. */
+    /**
+     * Requires more than half of the members. As long as the membership does not change, a read at this level sees
+     * every write that was flushed at this level.
+     */
     public static final Level MAJORITY = new Level("MAJORITY", 2, 1);
 
-    /** Every member. */
+    /** Requires every member. */
     public static final Level ALL = new Level("ALL", 1, 0);
 
-    /** The store, for a flush of durable keys. Nothing is read by this level. */
+    /** Requires the writes to durable keys to be in the store. Valid only for {@link Crdts#flush}, not for reads. */
     public static final Level STORED = new Level("STORED", 0, 1);
 
     private final String name;
@@ -25,9 +30,10 @@ public final class Level {
     }
 
     /**
-     * So many members, whatever the size of the cluster.
+     * Returns a level that requires a fixed number of members, regardless of the cluster size.
      *
-     * @param members 1 or more
+     * @param members the number of members, including this node
+     * @throws IllegalArgumentException if {@code members} is less than 1
      */
     public static Level atLeast(int members) {
         if (members < 1) {
@@ -36,7 +42,10 @@ public final class Level {
         return new Level("AT_LEAST_" + members, 0, members);
     }
 
-    /** How many it takes in a cluster of this size; may be more than there are. */
+    /**
+     * Returns the number of members that this level requires in a cluster of the given size. The result may exceed that
+     * size.
+     */
     public int needed(int members) {
         return (divisor == 0 ? 0 : members / divisor) + offset;
     }

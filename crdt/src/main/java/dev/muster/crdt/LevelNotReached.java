@@ -1,8 +1,8 @@
 package dev.muster.crdt;
 
 /**
- * Too few members took part in time. Nothing is undone: what was written stays written, and reaches the others when they can be
- * reached.
+ * Thrown when too few members responded in time to satisfy a {@link Level}. Nothing is rolled back: the writes remain
+ * in effect and reach the other members once they are reachable.
  */
 public final class LevelNotReached extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -10,7 +10,12 @@ public final class LevelNotReached extends RuntimeException {
     private final int reached;
     private final int needed;
 
-    /** Says how many took part, this node included, and how many it would have taken. */
+    /**
+     * Creates the exception.
+     *
+     * @param reached the number of members that responded, including this node
+     * @param needed the number of members that the level required
+     */
     public LevelNotReached(Level level, int reached, int needed) {
         super(
                 level.equals(Level.STORED)
@@ -21,12 +26,12 @@ public final class LevelNotReached extends RuntimeException {
         this.needed = needed;
     }
 
-    /** How many members took part, this node included. */
+    /** Returns the number of members that responded, including this node. */
     public int reached() {
         return reached;
     }
 
-    /** How many it would have taken. */
+    /** Returns the number of members that the level required. */
     public int needed() {
         return needed;
     }

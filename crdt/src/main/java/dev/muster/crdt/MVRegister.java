@@ -8,22 +8,25 @@ import dev.muster.membership.wire.Pure;
 import java.util.function.Consumer;
 
 /**
- * A register that keeps all values written at the same time, until one is written by somebody who has seen them (Almeida et al.
- * 2018, figure 10). A view of one key of a shard.
+ * An immutable view of a multi-value register, which keeps all concurrently written values until a replica that has
+ * observed them overwrites them (Almeida et al. 2018, figure 10).
+ *
+ * @param shard the shard that contains the register
+ * @param writes the live writes of the register's key
  */
 @Pure
 public record MVRegister(Shard shard, DotStore writes) {
-    /** The register with this key. */
+    /** Returns a view of the register that the shard holds under this key. */
     public static MVRegister in(Shard shard, Key key) {
         return new MVRegister(shard, shard.key(key));
     }
 
-    /** The delta that writes a value in the place of all that are seen here. */
+    /** Returns the delta with which {@code replica} replaces all current values with this one. */
     public Delta written(long replica, byte[] value) {
         return shard.written(replica, writes.key(), value, writes.dots());
     }
 
-    /** Calls the visitor with each value, once, in the order of their bytes. */
+    /** Passes each distinct value to the visitor, ordered by its bytes. */
     public void forEach(Consumer<byte[]> visitor) {
         writes.forEachContent(visitor);
     }

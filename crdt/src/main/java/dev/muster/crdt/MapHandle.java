@@ -5,24 +5,37 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A handle on one replicated map from names to replicated values of any type, maps among them: {@code
- * map.counters().get("visits").increment()}. A value is in the map once something was written to it, and writing to it costs what
- * it costs outside. Safe for use from any thread.
+ * A handle on a replicated map from field names to replicated values of any type, including other maps.
+ *
+ * <pre>{@code
+ * MapHandle page = crdts.maps().get("home");
+ * page.counters().get("visits").increment();
+ * }</pre>
+ *
+ * <p>A field exists once its value has been written to. A write inside a map costs the same as a write outside one.
+ * Thread safe.
  */
 public interface MapHandle extends Values, Replicated<Set<String>>, Deletable {
-    /** The names of the values as this node sees them, unmodifiable and in order. Wait-free, linear in what is in the map. */
+    /**
+     * Returns the field names in this node's copy of the map, sorted and unmodifiable. Wait-free, and linear in the
+     * contents of the map.
+     */
     Set<String> fields();
 
-    /** Whether there is a value of this name as this node sees it. Wait-free. */
+    /** Returns whether this node's copy of the map has a value under this field name. Wait-free. */
     boolean contains(String field);
 
-    /** Removes a value as far as this node has seen it. What others write to it at the same time stays. */
+    /**
+     * Removes a field by undoing all writes to it that this node has observed. Concurrent writes on other nodes are
+     * kept.
+     */
     void remove(String field);
 
     /**
-     * Calls the listener with the names now, then after names came or went; changes while it runs are joined into one call. What
-     * becomes of the values their own handles tell. Calls are serial, on a thread that may block. An exception from it is logged and
-     * ends nothing.
+     * Calls the listener with the current field names and again whenever fields are added or removed. To follow the
+     * value of a field, subscribe to its own handle. Changes made during a call are coalesced into one further call.
+     * Calls are serial and run on Pekko's blocking dispatcher, so the listener may block. If it throws, the exception
+     * is logged and the subscription continues.
      */
     Subscription subscribe(Consumer<Set<String>> listener);
 }

@@ -1,14 +1,14 @@
 package dev.muster.crdt;
 
-/** The replicated maps of this node, by key. Safe for use from any thread. */
+/** Provides handles on replicated maps by key. Thread safe. */
 @FunctionalInterface
 public interface Maps {
     /**
-     * A handle on the map with this key, which is empty the first time any node uses it.
+     * Returns a handle on the map with this key. A new map is empty.
      *
-     * @param key 1 byte to 1 KiB in UTF-8, together with the keys of the maps it is in
+     * @param key 1 byte to 1 KiB in UTF-8, including the keys of any enclosing maps
      * @throws IllegalArgumentException if the key is empty, too large, or contains U+0000
-     * @throws IllegalStateException if the key holds another type and not this one, as far as this node has seen
+     * @throws WrongType if, in this node's copy, the key holds data of another type and none of this type
      */
     MapHandle get(String key);
 }

@@ -5,29 +5,32 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A handle on one replicated register that keeps all values written at the same time. Safe for use from any thread.
+ * A handle on a replicated multi-value register, which keeps all concurrently written values so that the application
+ * can resolve the conflict. Thread safe.
  *
- * @param <T> type of the value
+ * @param <T> the type of the values
  */
 public interface MultiRegisterHandle<T> extends Replicated<Set<T>>, Deletable {
     /**
-     * Replaces all values that this node sees; immediate and local.
+     * Replaces all values that this node has observed. The write takes effect locally at once and is replicated in the
+     * background.
      *
-     * @throws TooLarge if the value has more than 64 KiB; the register is unchanged then
+     * @throws TooLarge if the encoded value exceeds 64 KiB, in which case the register is unchanged
      */
     void set(T value);
 
     /**
-     * The values as this node sees them, in the order of their bytes: none if nobody has written, several if they were written at
-     * the same time. Wait-free.
+     * Returns the values in this node's copy, ordered by their encoded bytes. The set is empty if the register was
+     * never written, and has several values after concurrent writes. Wait-free.
      *
-     * @throws IllegalStateException if the {@link Element} cannot read a value another node wrote
+     * @throws IllegalStateException if the {@link Element} cannot decode a value that another node wrote
      */
     Set<T> values();
 
     /**
-     * Calls the listener with the values now, then after changes; changes while it runs are joined into one call. Calls are
-     * serial, on a thread that may block. An exception from it is logged and ends nothing.
+     * Calls the listener with the current values and again after each change. Changes made during a call are coalesced
+     * into one further call. Calls are serial and run on Pekko's blocking dispatcher, so the listener may block. If it
+     * throws, the exception is logged and the subscription continues.
      */
     Subscription subscribe(Consumer<Set<T>> listener);
 }

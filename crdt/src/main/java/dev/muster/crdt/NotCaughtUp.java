@@ -1,15 +1,22 @@
 package dev.muster.crdt;
 
 /**
- * This node has not seen all that a {@link SessionToken} covers, and it took too long, or a thousand sessions wait already. Nothing was
- * changed, and what this node has can still be read without the token.
+ * Thrown when this node could not obtain all writes that a {@link SessionToken} covers: the timeout expired, the writes
+ * are lost, or too many sessions (about a thousand) are already waiting. No data was changed, and this node's copy can
+ * still be read without the token.
  */
 public final class NotCaughtUp extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final boolean isLost;
 
-    /** Says how many parts were waited for, how many have come, and whether the rest is lost. */
+    /**
+     * Creates the exception.
+     *
+     * @param reached the number of awaited shards that caught up
+     * @param needed the number of awaited shards
+     * @param isLost whether the missing writes can never arrive
+     */
     public NotCaughtUp(int reached, int needed, boolean isLost) {
         super("This node has not caught up with the session token: received " + reached + " of " + needed
                 + " missing parts" + (isLost ? "; the rest is lost with the nodes that wrote it" : " in time"));
@@ -17,8 +24,8 @@ public final class NotCaughtUp extends RuntimeException {
     }
 
     /**
-     * Whether what is missing went with the nodes that wrote it, before any other had it, or with the whole cluster. Then it never
-     * comes, and the session has to begin anew, without the token. Otherwise it may come later.
+     * Returns whether the missing writes are permanently lost, because the nodes that made them, or the whole cluster,
+     * stopped before they were replicated. If so, start a new session without the token. Otherwise a retry may succeed.
      */
     public boolean isLost() {
         return isLost;

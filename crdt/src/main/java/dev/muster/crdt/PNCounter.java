@@ -20,22 +20,27 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A counter that goes up and down: per replica the total of its additions, of which only that replica writes (Shapiro et al.
- * 2011, specification 7). A total replaces the one before by its dot, so it may fall, and one number does for both directions.
- * A counter to which nobody adds less than nothing is a G-Counter (specification 5). A view of one key of a shard.
+ * An immutable view of a counter that supports increments and decrements (Shapiro et al. 2011, specification 7).
  *
- * <p>A reset takes back what it has seen, and nothing else. To remove the totals would not do: one that grows at the same time
- * brings back all that it was before. So a reset remembers how far each replica had counted, and that much of a total no longer
- * counts.
+ * <p>Each replica has a running total that only it writes. A new total supersedes the previous one by its dot rather
+ * than by being larger, so a total may decrease and one number covers both directions. A counter that receives only
+ * non-negative additions is a G-Counter (specification 5).
+ *
+ * <p>A reset undoes exactly the additions that it has observed. Removing the totals would not achieve this, because a
+ * concurrently updated total would restore its entire previous amount. Instead, a reset records each replica's observed
+ * total, and that amount is subtracted from the replica's later totals.
+ *
+ * @param shard the shard that contains the counter
+ * @param writes the live writes of the counter's key
  */
 @Pure
 public record PNCounter(Shard shard, DotStore writes) {
-    /** The counter with this key. */
+    /** Returns a view of the counter that the shard holds under this key. */
     public static PNCounter in(Shard shard, Key key) {
         return new PNCounter(shard, shard.key(key));
     }
 
-    /** Whether these bytes are the content of a write to a counter. */
+    /** Returns whether the bytes are valid content for a write to a counter. */
     public static boolean isContent(byte[] bytes) {
         try {
             CounterContent.decode(bytes);
@@ -45,7 +50,10 @@ public record PNCounter(Shard shard, DotStore writes) {
         }
     }
 
-    /** The delta that sets the total of {@code replica}, which nobody else may write for. */
+    /**
+     * Returns the delta that sets the running total of {@code replica}. Only that replica may apply it as its own
+     * write.
+     */
     public Delta totalled(long replica, long total) {
         DecodedWrites decoded = new DecodedWrites();
         DecodedWrites.ReplicaCount own = decoded.counts.get(replica);
@@ -62,7 +70,10 @@ public record PNCounter(Shard shard, DotStore writes) {
                         own.dots);
     }
 
-    /** The delta by which {@code replica} takes back all that is counted here; empty if nothing is. */
+    /**
+     * Returns the delta with which {@code replica} undoes all additions in this view, or an empty delta if every
+     * replica's contribution is already zero.
+     */
     public Delta reset(long replica) {
         DecodedWrites decoded = new DecodedWrites();
         boolean isZero = decoded.counts.values().stream().allMatch(replicaCount -> replicaCount.value() == 0);
@@ -76,8 +87,9 @@ public record PNCounter(Shard shard, DotStore writes) {
     }
 
     /**
-     * The same, and the totals go. What is left, because there may be others under way, goes as soon as it may; see {@link
-     * #settled}.
+     * Returns the delta with which {@code replica} deletes the counter. It works like {@link #reset}, but also removes
+     * the totals. The reset record stays while concurrent totals may be in flight, and is then removed by
+     * {@link #settled}.
      */
     public Delta deleted(long replica) {
         DecodedWrites decoded = new DecodedWrites();
@@ -87,8 +99,11 @@ public record PNCounter(Shard shard, DotStore writes) {
     }
 
     /**
-     * The delta by which {@code replica} takes over what replicas that have departed have written, so that nothing of them is left
-     * and the value stays. Only one replica may do that, and only once nobody can learn more of theirs.
+     * Returns the delta with which {@code replica} takes over the totals and resets of departed replicas, which removes
+     * their writes without changing the value. Only one replica may do this, and only after no more writes of the
+     * departed replicas can arrive.
+     *
+     * @param departed the dots of the departed replicas
      */
     public Delta retired(long replica, CausalContext departed) {
         return shard.together(List.of(
@@ -132,12 +147,18 @@ public record PNCounter(Shard shard, DotStore writes) {
                         replica, writes.key(), new Reset(decoded.resets).encode(), decoded.dotsOfResets(write -> true));
     }
 
-    /** Whether who writes this content has to drop some of it later; see {@link #settled}. */
+    /**
+     * Returns whether the content has reset or takeover metadata that its writer must garbage collect later with
+     * {@link #settled}.
+     */
     public static boolean isUnsettled(byte[] content) {
         return CounterContent.isUnsettled(content);
     }
 
-    /** What all must have seen before {@code replica} may call {@link #settled}; empty if it has no reason to. */
+    /**
+     * Returns the dots that all members must have observed before {@code replica} may call {@link #settled}. The result
+     * is empty if the replica has no metadata to collect.
+     */
     public CausalContext unsettled(long replica) {
         DecodedWrites decoded = new DecodedWrites();
         DecodedWrites.ReplicaCount own = decoded.counts.get(replica);
@@ -154,8 +175,9 @@ public record PNCounter(Shard shard, DotStore writes) {
     }
 
     /**
-     * The delta by which {@code replica} drops what it has kept for the sake of writes that may have been under way: once all have
-     * seen what is {@link #unsettled}, and this shard has all that they had written until then.
+     * Returns the delta with which {@code replica} garbage collects the reset and takeover metadata that it kept for
+     * in-flight writes. Call this method only after all members have observed the {@link #unsettled} dots and this
+     * shard contains everything that they had written by then.
      */
     public Delta settled(long replica) {
         return shard.together(List.of(
@@ -183,7 +205,7 @@ public record PNCounter(Shard shard, DotStore writes) {
                 : shard.written(replica, writes.key(), new Reset(needed).encode(), own);
     }
 
-    /** The sum of all that was added and not reset; beyond the range of a long it wraps around. */
+    /** Returns the sum of all additions that have not been reset. It wraps around when it overflows a {@code long}. */
     public long value() {
         long sum = 0;
         for (DecodedWrites.ReplicaCount replicaCount : new DecodedWrites().counts.values()) {
@@ -192,21 +214,21 @@ public record PNCounter(Shard shard, DotStore writes) {
         return sum;
     }
 
-    /** The total of one replica, with what was reset of it. */
+    /** Returns the running total of one replica, including any part that has been reset. */
     public long total(long replica) {
         DecodedWrites.ReplicaCount replicaCount = new DecodedWrites().counts.get(replica);
         return replicaCount == null ? 0 : replicaCount.total.total();
     }
 
-    /** Whether nobody has added anything since it was deleted. */
+    /** Returns whether the counter has no totals, because nothing was added since it was created or deleted. */
     public boolean isEmpty() {
         return new DecodedWrites().counts.isEmpty();
     }
 
-    /** The writes, decoded. */
+    /** The counter's live writes, decoded into totals and resets. */
     private final class DecodedWrites {
         final SortedMap<Long, ReplicaCount> counts = new TreeMap<>();
-        /** By replica: the furthest that a reset has seen. */
+        /** The latest marker that any reset has observed for each replica. */
         final SortedMap<Long, Marker> resets = new TreeMap<>();
 
         private final List<Write> resetWrites = new ArrayList<>();
@@ -231,23 +253,30 @@ public record PNCounter(Shard shard, DotStore writes) {
             return shard.context().next(replica).sequence();
         }
 
-        /** A first total. If there was another before, which was deleted, resets that have seen that have not seen this. */
+        /**
+         * Creates a replica's first total. Its baseline is the next write, so resets that observed an earlier, deleted
+         * total do not apply to it.
+         */
         Total newTotal(long replica, long total) {
             return new Total(total, new Marker(nextSequence(replica), 0), List.of());
         }
 
-        /** The last total before, if it was deleted: whoever gets the next one must not go on with that. */
+        /**
+         * Returns the dot of the replica's deleted total, if there is one. The new total must replace that dot, so that
+         * a receiver that missed the deletion does not keep the old total.
+         */
         CausalContext deletedTotalDot(long replica) {
             Marker last = resets.get(replica);
             return last == null ? CausalContext.EMPTY : CausalContext.of(replica, last.sequence(), last.sequence());
         }
 
-        /** What a reset made now has seen. */
+        /** Returns the marker of each replica that a reset made now would record. */
         SortedMap<Long, Marker> observedMarkers() {
             SortedMap<Long, Marker> seen = new TreeMap<>(resets);
             counts.forEach((replica, replicaCount) -> {
                 seen.merge(replica, replicaCount.toMarker(), Marker::latest);
-                // Who has not heard of the takeover yet has to know what became of the other's own total.
+                // A node that has not received the takeover yet still holds the departed replica's total and must reset
+                // that.
                 replicaCount
                         .total
                         .takeovers()
@@ -256,7 +285,7 @@ public record PNCounter(Shard shard, DotStore writes) {
             return seen;
         }
 
-        /** Whether a total could not be read without this mark. */
+        /** Returns whether some total still depends on this reset marker for its value. */
         boolean isMarkerNeeded(long replica, Marker marker) {
             ReplicaCount replicaCount = counts.get(replica);
             return (replicaCount != null
@@ -273,15 +302,16 @@ public record PNCounter(Shard shard, DotStore writes) {
             return dots.build();
         }
 
-        /** What one replica has counted. */
+        /** One replica's contribution to the counter. */
         final class ReplicaCount {
             final long replica;
             final long sequence;
             final Total total;
 
             /**
-             * Of its writes. It has one in force, unless this node was cut off for so long that nobody remembers what replaced the one
-             * it knows; that counts as replaced at once, and is removed later.
+             * The dots of the replica's live totals. Normally there is one. After a long partition an older total can
+             * still be live here, because the record of its replacement was discarded; it is ignored at once and
+             * removed later.
              */
             final CausalContext dots;
 
@@ -301,13 +331,13 @@ public record PNCounter(Shard shard, DotStore writes) {
                 return new Marker(sequence, total.total());
             }
 
-            /** What counts of the total. */
+            /** Returns the part of the total that has not been reset. */
             long value() {
                 Marker baseline = withResetsApplied().baseline();
                 return sequence < baseline.sequence() ? 0 : total.total() - baseline.total();
             }
 
-            /** The same total with all resets seen here in one mark. */
+            /** Returns the same total with all observed resets folded into its baseline, and without takeovers. */
             Total withResetsApplied() {
                 Marker reset = applicableReset();
                 Marker baseline = reset == null ? total.baseline() : reset;
@@ -318,7 +348,7 @@ public record PNCounter(Shard shard, DotStore writes) {
                     if (isTakeoverUnobserved
                             && seen != null
                             && seen.sequence() >= takeover.baseline().sequence()) {
-                        // A reset may have seen more of it than was there to be taken over.
+                        // The reset may have observed a later total than the one that was taken over.
                         Marker capped = seen.sequence() > takeover.last().sequence() ? takeover.last() : seen;
                         resetAmount += capped.total() - takeover.baseline().total();
                     }
@@ -327,7 +357,10 @@ public record PNCounter(Shard shard, DotStore writes) {
                 return new Total(total.total(), settled, List.of());
             }
 
-            /** The reset that has seen most of the total, if that is more than the total knows itself. */
+            /**
+             * Returns the latest reset marker for this replica, or null if there is none or it predates the total's
+             * baseline.
+             */
             private @Nullable Marker applicableReset() {
                 Marker reset = resets.get(replica);
                 return reset != null && reset.sequence() >= total.baseline().sequence() ? reset : null;

@@ -10,158 +10,191 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Who is here, for one topic: sessions joined on any node, seen on every node. A session belongs to the incarnation of the
- * node it joined on and is never shown once that incarnation is not a member, so a dead node leaves no ghosts. Safe for
- * use from any thread.
+ * Tracks who is present in one topic, such as the users in a chat room. A session can join on any node and is visible
+ * on all nodes.
+ *
+ * <pre>{@code
+ * Presence room = crdts.presence("room-42");
+ * try (Presence.Session session = room.join("alice", Map.of("status", "online"))) {
+ *     int users = room.count().keys();
+ * }
+ * }</pre>
+ *
+ * <p>A session belongs to the node incarnation on which it joined, and is never shown after that incarnation stops
+ * being a member, so a crashed node leaves no stale sessions. Thread safe.
  */
 public interface Presence {
-    /** The topic whose sessions these are. */
+    /** Returns the name of the topic. */
     String topic();
 
     /**
-     * Makes a session appear on every node until it is closed or this node is gone. One key may have several sessions,
-     * such as a user with two devices.
+     * Starts a session that is visible on every node until it is closed or this node leaves the cluster. A key can have
+     * several sessions, such as a user with two devices.
      *
-     * @param key who is present, such as a user; 1 byte to 1 KiB
-     * @param metadata what the others see, at most 1024 entries; key, metadata and identity together at most 64 KiB
-     * @throws IllegalArgumentException if a bound is exceeded
+     * @param key identifies who is present, such as a user ID; 1 byte to 1 KiB
+     * @param metadata data shown to all readers; at most 1024 entries. The key, metadata and session identity together
+     *     must not exceed 64 KiB.
+     * @throws IllegalArgumentException if a limit is exceeded
      */
     Session join(String key, Map<String, String> metadata);
 
     /**
-     * The same for a session that ends by itself when it is not renewed for the length of its lease: for clients whose
-     * connection may look open long after they are gone.
+     * Starts a session like {@link #join(String, Map)}, but closes it automatically unless it is
+     * {@linkplain Session#renew renewed} within the lease. Use this for clients whose connection can appear open long
+     * after they are gone.
      *
-     * @param lease longer than the time between two renewals, by some lost ones; at most 100 days
-     * @throws IllegalArgumentException if a bound is exceeded or the lease is not positive; nobody has joined then
+     * @param lease long enough to tolerate a few lost renewals; at most 100 days
+     * @throws IllegalArgumentException if a limit is exceeded or the lease is not positive, in which case no session is
+     *     started
      */
     Session join(String key, Map<String, String> metadata, Duration lease);
 
     /**
-     * The sessions present as this node sees them, ordered by key, then session. Asks nobody and waits for nobody, like all
-     * that reads here.
+     * Returns the sessions in this node's copy, ordered by key and then by session ID. Like all reads of a topic, it is
+     * local and does not block.
      */
     List<Entry> list();
 
-    /** The sessions of one key; costs nothing that grows with the others. */
+    /** Returns the sessions of one key, without iterating over those of other keys. */
     List<Entry> list(String key);
 
-    /** How many are present. Costs what has changed since somebody last read this topic here, not the number of sessions. */
+    /**
+     * Returns the number of keys and sessions present. The cost depends on the changes since the topic was last read on
+     * this node, not on the number of sessions.
+     */
     Count count();
 
     /**
-     * Calls the listener with one {@link Diff} of all sessions present now (possibly empty), then with what changed since
-     * its last call. A session that joins and leaves between two calls is not mentioned. A diff costs what changed, not the
-     * number of sessions. Calls are serial, on a thread that may block, so a listener may look something up; see {@link
-     * Profiles}. An exception from it is logged and ends nothing.
+     * Calls the listener with a {@link Diff} that contains all current sessions (possibly none), and then with the
+     * changes since the previous call. A session that joins and leaves between two calls is not reported. The cost of a
+     * diff depends on the changes, not on the number of sessions.
+     *
+     * <p>Calls are serial and run on Pekko's blocking dispatcher, so the listener may block, for example to look up
+     * {@link Profiles}. If it throws, the exception is logged and the subscription continues.
      */
     Subscription subscribe(Consumer<Diff> listener);
 
     /**
-     * The same for a listener that does not want to hear of those who are soon back, such as a browser that connects to
-     * another node because its own is restarted. When the last session of a key has left, the listener is told once the grace
-     * is over. If the key is back before, one diff holds the old sessions among the left and the new among the joined, both
-     * with the cause {@link Cause#RETURNED}.
+     * Subscribes like {@link #subscribe(Consumer)}, but delays reporting that a key's last session has left until a
+     * grace period has passed. Use this to hide brief disconnects, such as a browser that reconnects to another node
+     * during a restart. If the key returns within the grace period, one diff lists the old sessions as left and the new
+     * ones as joined, both with the cause {@link Cause#RETURNED}.
      *
-     * @param grace 0 to 100 days; a few times as long as a client takes to connect again
+     * @param grace 0 to 100 days; choose a few times as long as a client takes to reconnect
      */
     Subscription subscribe(Duration grace, Consumer<Diff> listener);
 
     /**
-     * The same at most once in each interval, as by {@link Replicated#subscribe}: what changes meanwhile is joined into one diff.
+     * Subscribes like {@link #subscribe(Duration, Consumer)}, but calls the listener at most once per interval, as
+     * {@link Replicated#subscribe} does. Changes in between are coalesced into one diff.
      *
-     * @param interval 0 to 100 days, from the end of a call to the next
+     * @param interval the minimum time from the end of one call to the start of the next; 0 to 100 days
+     * @throws UnsupportedOperationException if a custom implementation, such as a test double, does not override this
+     *     method
      */
     default Subscription subscribe(Duration grace, Duration interval, Consumer<Diff> listener) {
         throw new UnsupportedOperationException(
                 getClass().getName() + " does not support subscribing with an interval");
     }
 
-    /** A presence of our own; closing it makes it disappear everywhere. Safe for use from any thread. */
+    /** A session that joined on this node. Closing it removes it on all nodes. Thread safe. */
     interface Session extends AutoCloseable {
-        /** What the others see; the node is this one. */
+        /** Returns the entry that readers of the topic see for this session. */
         Entry entry();
 
         /**
-         * Replaces the metadata, at once for every reader.
+         * Replaces the metadata atomically: readers see either the old or the new metadata.
          *
          * @throws IllegalStateException if the session is closed
-         * @throws IllegalArgumentException if the metadata is too large; it is unchanged then
+         * @throws IllegalArgumentException if the metadata is too large, in which case it is unchanged
          */
         void update(Map<String, String> metadata);
 
-        /** Begins the lease anew, if there is one; false if the session is closed, also because its lease has ended. */
+        /**
+         * Restarts the lease, if the session has one.
+         *
+         * @return false if the session is closed, which includes expiry of its lease
+         */
         boolean renew();
 
-        /** Leaves; does nothing the second time. */
+        /** Leaves the topic. Further calls have no effect. */
         @Override
         void close();
     }
 
     /**
-     * One session present.
+     * A session that is present in a topic.
      *
-     * @param key who is present
-     * @param session identity of the session, unique in the cluster and over time
-     * @param node the incarnation it joined on
-     * @param metadata unmodifiable and sorted
+     * @param key identifies who is present, such as a user ID
+     * @param session the session ID, which is unique in the cluster and never reused
+     * @param node the node incarnation on which the session joined
+     * @param metadata the session's metadata, sorted and unmodifiable
      */
     record Entry(String key, String session, NodeId node, Map<String, String> metadata) {
-        /** Copies the metadata. */
+        /** Creates an entry with a sorted copy of the metadata. */
         public Entry {
             metadata = Collections.unmodifiableMap(new TreeMap<>(metadata));
         }
     }
 
     /**
-     * How many are present.
+     * The number of keys and sessions in a topic.
      *
-     * @param keys such as users
-     * @param sessions such as their devices
+     * @param keys the number of distinct keys, such as users
+     * @param sessions the number of sessions, such as the users' devices
      */
     record Count(int keys, int sessions) {}
 
     /**
-     * What changed. An update is the old entry among the left and the new one among the joined, both with the cause
-     * {@link Cause#UPDATED}.
+     * The changes to a topic between two calls of a listener. A metadata update appears as the old entry in
+     * {@code left} and the new entry in {@code joined}, both with the cause {@link Cause#UPDATED}.
      *
-     * @param joined ordered by key, then session
-     * @param left ordered by key, then session
+     * @param joined the sessions that appeared, ordered by key and then by session ID
+     * @param left the sessions that disappeared, in the same order
      */
     record Diff(List<Change> joined, List<Change> left) {
-        /** Copies both lists. */
+        /** Creates a diff with unmodifiable copies of the lists. */
         public Diff {
             joined = List.copyOf(joined);
             left = List.copyOf(left);
         }
 
-        /** Whether nothing changed. */
+        /** Returns whether no session joined or left. */
         public boolean isEmpty() {
             return joined.isEmpty() && left.isEmpty();
         }
     }
 
     /**
-     * One session that came or went, and why.
+     * A session that joined or left, with the reason.
      *
-     * @param entry the session, as it came or as it last was
-     * @param cause why
+     * @param entry the session when it joined, or its last state before it left
+     * @param cause the reason for the change
      */
     record Change(Entry entry, Cause cause) {}
 
-    /** Why a session came or went. */
+    /** The reason why a session joined or left. */
     enum Cause {
-        /** It joined, was there when the subscription began, or belongs to a node that was silent and is back. */
+        /**
+         * The session joined, was already present when the subscription began, or belongs to a node that is reachable
+         * again.
+         */
         JOINED,
-        /** It was closed, or its lease ended. */
+        /** The session was closed, or its lease expired. */
         LEFT,
-        /** Its node has been unreachable for longer than {@link CrdtSettings#hideAfter}; it may come back. */
+        /**
+         * The session's node has been unreachable for longer than {@link CrdtSettings#hideAfter}. The session may
+         * reappear.
+         */
         NODE_SILENT,
-        /** Its node was downed or removed, or has a newer incarnation. */
+        /** The session's node was downed, removed, or replaced by a newer incarnation. */
         NODE_GONE,
-        /** Its metadata was replaced. */
+        /** The session's metadata was replaced. */
         UPDATED,
-        /** Another session of the same key is there instead; only told to who subscribed with a grace. */
+        /**
+         * Another session of the same key replaced this one. Reported only to listeners that subscribed with a grace
+         * period.
+         */
         RETURNED
     }
 }

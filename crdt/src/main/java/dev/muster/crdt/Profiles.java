@@ -18,14 +18,19 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 
 /**
- * What an application knows about the keys of a presence topic, such as the names and pictures of users: looked up for many keys
- * at once, so that a thousand users who join together are one query. A look-up that fails or takes too long does not keep a diff
- * back; the fallback stands in. Safe for use from any thread.
+ * Looks up application data, such as users' names and pictures, for the keys of a presence topic. Keys are looked up in
+ * batches, so a thousand users who join together cause one query. If a lookup fails or times out, the diff is still
+ * delivered, with fallback values. Thread safe.
  *
- * @param lookUp called with the keys, in order; keys that are missing in its answer get the fallback
- * @param timeout how long to wait for the answer; positive
- * @param fallback from the key; must be quick
- * @param <P> type of what is looked up
+ * <pre>{@code
+ * Profiles<String> names = new Profiles<>(users::findNames, Duration.ofSeconds(1), id -> "Guest");
+ * room.subscribe(names.beside((diff, nameById) -> render(diff, nameById)));
+ * }</pre>
+ *
+ * @param lookUp loads the profiles for a sorted set of keys; keys missing from its result get the fallback
+ * @param timeout how long to wait for a lookup; must be positive
+ * @param fallback computes a default profile from a key; it must be fast
+ * @param <P> the type of a profile
  */
 public record Profiles<P>(
         Function<? super SortedSet<String>, ? extends CompletionStage<? extends Map<String, P>>> lookUp,
@@ -33,7 +38,11 @@ public record Profiles<P>(
         Function<String, P> fallback) {
     private static final Logger LOG = OneLineLogger.of(Profiles.class);
 
-    /** Checks the timeout. */
+    /**
+     * Validates the timeout.
+     *
+     * @throws IllegalArgumentException if the timeout is not positive
+     */
     public Profiles {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new IllegalArgumentException("timeout must be positive, was " + timeout);
@@ -41,8 +50,8 @@ public record Profiles<P>(
     }
 
     /**
-     * A listener for {@link Presence#subscribe} that gets each diff together with the profiles of all keys in it, by one look-up.
-     * What changes meanwhile is in the next diff.
+     * Returns a listener for {@link Presence#subscribe} that loads the profiles of all keys in each diff with one
+     * lookup, and passes both to {@code listener}. Changes during the lookup are delivered in the next diff.
      */
     public Consumer<Diff> beside(BiConsumer<? super Diff, ? super Map<String, P>> listener) {
         return diff -> {
@@ -53,7 +62,7 @@ public record Profiles<P>(
         };
     }
 
-    /** The profiles of these keys, by one look-up; blocks until they are there or the timeout is over. */
+    /** Returns the profiles of the keys, loaded with one lookup. Blocks until the lookup completes or times out. */
     public Map<String, P> of(Collection<String> keys) {
         Map<String, P> profiles = new TreeMap<>();
         if (!keys.isEmpty()) {

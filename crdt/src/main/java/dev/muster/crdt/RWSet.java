@@ -12,16 +12,19 @@ import java.util.Deque;
 import java.util.function.Consumer;
 
 /**
- * A set in which a removal wins over a concurrent addition: both are writes that replace the earlier ones of the element, and the
- * element is in the set while only additions of it are in force. A removed element takes as much room as one that is there. A
- * view of one key of a shard.
+ * An immutable view of a remove-wins set, in which a removal wins over a concurrent addition. Both operations are
+ * writes that replace the element's earlier writes, and the element is in the set if all its live writes are additions.
+ * A removed element therefore takes as much space as a present one.
+ *
+ * @param shard the shard that contains the set
+ * @param writes the live writes of the set's key
  */
 @Pure
 public record RWSet(Shard shard, DotStore writes) implements ElementSet {
     private static final byte REMOVED = 0;
     private static final byte ADDED = 1;
 
-    /** The set with this key. */
+    /** Returns a view of the set that the shard holds under this key. */
     public static RWSet in(Shard shard, Key key) {
         return new RWSet(shard, shard.key(key));
     }
@@ -41,12 +44,12 @@ public record RWSet(Shard shard, DotStore writes) implements ElementSet {
         return writes.contains(encodeContent(element, ADDED)) && !writes.contains(encodeContent(element, REMOVED));
     }
 
-    /** Whether no element is in the set. */
+    /** Returns whether the set has no elements. */
     public boolean isEmpty() {
         return size() == 0;
     }
 
-    /** Linear in the number of elements that were ever added or removed. */
+    /** Returns the number of elements. Takes time linear in the number of elements ever added or removed. */
     @Override
     public int size() {
         int[] size = {0};
@@ -56,7 +59,8 @@ public record RWSet(Shard shard, DotStore writes) implements ElementSet {
 
     @Override
     public void forEach(Consumer<byte[]> visitor) {
-        // Between the removal of an element and its addition stand only the elements that begin as the removal does.
+        // In byte order, only entries that start with an element's removal lie between that removal and its addition,
+        // so a stack suffices.
         Deque<byte[]> removed = new ArrayDeque<>();
         writes.forEachContent(content -> {
             byte[] element = Arrays.copyOf(content, content.length - 1);
@@ -75,12 +79,12 @@ public record RWSet(Shard shard, DotStore writes) implements ElementSet {
         return bytes.length >= prefix.length && Arrays.equals(bytes, 0, prefix.length, prefix, 0, prefix.length);
     }
 
-    /** Whether these bytes are the content of a write to such a set. */
+    /** Returns whether the bytes are valid content for a write to a remove-wins set. */
     public static boolean isContent(byte[] bytes) {
         return bytes.length > 0 && (bytes[bytes.length - 1] == ADDED || bytes[bytes.length - 1] == REMOVED);
     }
 
-    /** Whether the write with this content removes its element. */
+    /** Returns whether the content is that of a removal rather than an addition. */
     public static boolean isRemoval(byte[] content) {
         return content[content.length - 1] == REMOVED;
     }

@@ -5,29 +5,30 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A handle on one replicated register, in which the last write wins by hybrid time. A write always beats the value this
- * node could read when it wrote, whatever the clocks say. Safe for use from any thread.
+ * A handle on a replicated last-writer-wins register, ordered by hybrid logical time. A write always wins over the
+ * value that was visible on this node when it was made, regardless of clock skew. Thread safe.
  *
- * @param <T> type of the value
+ * @param <T> the type of the value
  */
 public interface RegisterHandle<T> extends Replicated<Optional<T>>, Deletable {
     /**
-     * Replaces the value; immediate and local.
+     * Replaces the value. The write takes effect locally at once and is replicated in the background.
      *
-     * @throws TooLarge if the value has more than 64 KiB; the register is unchanged then
+     * @throws TooLarge if the encoded value exceeds 64 KiB, in which case the register is unchanged
      */
     void set(T value);
 
     /**
-     * The value as this node sees it, empty if none was ever written. Wait-free.
+     * Returns the value in this node's copy, or empty if the register has no value. Wait-free.
      *
-     * @throws IllegalStateException if the {@link Element} cannot read the value another node wrote
+     * @throws IllegalStateException if the {@link Element} cannot decode a value that another node wrote
      */
     Optional<T> value();
 
     /**
-     * Calls the listener with the value now, then after changes; changes while it runs are joined into one call. Calls are
-     * serial, on a thread that may block. An exception from it is logged and ends nothing.
+     * Calls the listener with the current value and again after each change. Changes made during a call are coalesced
+     * into one further call. Calls are serial and run on Pekko's blocking dispatcher, so the listener may block. If it
+     * throws, the exception is logged and the subscription continues.
      */
     Subscription subscribe(Consumer<Optional<T>> listener);
 }

@@ -8,66 +8,77 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * What every handle on replicated data can do.
+ * The operations common to all handles on replicated data: consistent reads, session tokens and change notifications.
  *
- * @param <V> what its readers see
+ * @param <V> the type of the value that readers see
  */
 public interface Replicated<V> {
-    /** The key it has on every node. */
+    /** Returns the key of the value, which is the same on every node. For a value in a map, this is its field name. */
     String key();
 
     /**
-     * The value once this node has seen all that enough members had when they were asked. Members that turn out to lack something
-     * get it from this node at once. Fails with {@link LevelNotReached} if they do not answer in time, and at once if there are not
-     * as many.
+     * Reads the value after fetching all writes that the required number of members had when they were queried. Members
+     * that turn out to be stale are repaired immediately (read repair).
      *
-     * @param timeout positive, at most 100 days
+     * @param timeout positive and at most 100 days
+     * @return a stage that fails with {@link LevelNotReached} if too few members respond in time, or immediately if the
+     *     cluster has too few members
+     * @throws IllegalArgumentException if the level is {@link Level#STORED}
      */
     CompletionStage<V> read(Level level, Duration timeout);
 
     /**
-     * Covers all that this node has seen of the data, its own writes included, also those made right before. Take it after you have
-     * read or written, and give it to whoever goes on elsewhere. Does not wait.
+     * Returns a session token that covers all writes to this value that this node has observed, including its own
+     * latest writes. Take the token after a read or write, and pass it to the node that serves the session's next
+     * request. Does not wait for other nodes.
      *
-     * @throws IllegalArgumentException if it would be longer than {@link SessionToken#MOST_CHARACTERS}: in a cluster of more than two
-     *     hundred members, and in the first seconds of a node that has joined one which as many have left
+     * @throws IllegalArgumentException if the token would exceed {@link SessionToken#MOST_CHARACTERS}. This can happen
+     *     in a cluster of more than 200 members, or in the first seconds after joining a cluster that as many members
+     *     have left.
      */
     SessionToken token();
 
     /**
-     * The value once this node has seen all that the token covers; at once if it has, which costs no message. Otherwise it asks
-     * those that have it. Fails with {@link NotCaughtUp} if that takes too long, and at once when what is missing is lost.
+     * Reads the value once this node has received all writes that the token covers. If it already has, the stage
+     * completes immediately and no message is sent; otherwise the node requests the missing writes from other members.
      *
-     * <p>This is about reading. To write over what the session has seen, wait for {@link Crdts#catchUp} first.
+     * <p>To make a write supersede what the session has read, wait for {@link Crdts#catchUp} before writing.
      *
-     * @param timeout positive, at most 100 days. A node that has just joined needs some seconds until it can answer.
+     * @param timeout positive and at most 100 days. Allow a few seconds on a node that has just joined.
+     * @return a stage that fails with {@link NotCaughtUp} on timeout, or immediately if the missing writes are lost
      */
     CompletionStage<V> read(SessionToken token, Duration timeout);
 
     /**
-     * The value now, then after changes: each time the reader wants one, the newest, unless it is what it got last. So a slow reader
-     * misses values in between and costs no memory. Ends when the node closes, and fails if an {@link Element} cannot read what
-     * another node wrote. May be run any number of times.
+     * Returns a stream of the current value and its later changes. On each demand, the stream emits the latest value if
+     * it differs from the previous one, so a slow consumer skips intermediate values and nothing is buffered. The
+     * stream completes when the node closes, and fails if an {@link Element} cannot decode what another node wrote. It
+     * can be materialized any number of times.
      */
     Source<Change<V>, NotUsed> changes();
 
     /**
-     * The same for who has seen a value already: nothing comes until there is another that is newer. An equal one may come once if
-     * somebody wrote meanwhile, or left, and always does from a map.
+     * Resumes a stream of {@link #changes()}: nothing is emitted until there is a value newer than the one that the
+     * token came with. An equal value may be emitted once if a node wrote or left in the meantime, and always is for a
+     * map.
      *
-     * @param resumeToken of the {@link Change} that was seen last, by a stream of any node. Fails with {@link NotCaughtUp} as
-     *     {@link #read(SessionToken, Duration)} does if this node is behind it for too long; begin without it, then.
-     * @param timeout positive, at most 100 days, for each time it is run
+     * <p>If this node cannot catch up with the token, the stream fails with {@link NotCaughtUp}, as
+     * {@link #read(SessionToken, Duration)} does. In that case, start again without the token.
+     *
+     * @param resumeToken the token of the last {@link Change} received, from a stream on any node
+     * @param timeout how long each materialization waits to catch up; positive and at most 100 days
      */
     Source<Change<V>, NotUsed> changes(SessionToken resumeToken, Duration timeout);
 
     /**
-     * Calls the listener with the value now, then after changes, at most once in each interval. A change after a quiet interval is told at
-     * once, and the last value always is. Calls are serial, on a thread that may block. An exception from it is logged and ends nothing.
+     * Calls the listener with the current value and again after changes, at most once per interval. A change after a
+     * quiet interval is delivered immediately, and the final value is always delivered. Calls are serial and run on
+     * Pekko's blocking dispatcher, so the listener may block. If it throws, the exception is logged and the
+     * subscription continues.
      *
-     * <p>All handles of a node have this; an implementation of your own, such as a test double, need not.
-     *
-     * @param interval 0 to 100 days, from the end of a call to the next
+     * @param interval the minimum time from the end of one call to the start of the next; 0 to 100 days
+     * @throws UnsupportedOperationException if a custom implementation, such as a test double, does not override this
+     *     method. All of Muster's handles do.
      */
     default Subscription subscribe(Duration interval, Consumer<? super V> listener) {
         throw new UnsupportedOperationException(

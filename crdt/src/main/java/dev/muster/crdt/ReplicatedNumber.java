@@ -3,14 +3,15 @@ package dev.muster.crdt;
 import dev.muster.membership.Subscription;
 import java.util.function.LongConsumer;
 
-/** A replicated number, to be read. Safe for use from any thread. */
+/** The read operations that all replicated counters share. Thread safe. */
 public interface ReplicatedNumber extends Replicated<Long> {
-    /** The number as this node sees it, its own writes included. Wait-free. */
+    /** Returns the value in this node's copy, including this node's own writes. Wait-free. */
     long value();
 
     /**
-     * Calls the listener with the value now, then after changes; values that change while it runs are joined into one
-     * call. Calls are serial, on a thread that may block. An exception from it is logged and ends nothing.
+     * Calls the listener with the current value and again after each change. Changes made during a call are coalesced
+     * into one further call. Calls are serial and run on Pekko's blocking dispatcher, so the listener may block. If it
+     * throws, the exception is logged and the subscription continues.
      */
     Subscription subscribe(LongConsumer listener);
 }

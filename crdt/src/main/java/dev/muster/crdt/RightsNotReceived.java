@@ -1,8 +1,9 @@
 package dev.muster.crdt;
 
 /**
- * Enough may be left of a bounded counter, but whoever has the rights to it did not give enough of them in time: it may be out of reach
- * or dead (see {@link BoundedCounterHandle#reclaim}), or others take faster. Nothing was taken; the rights that did come are kept.
+ * Thrown when a bounded counter may have enough left, but other members did not transfer enough rights in time. The
+ * members that hold the rights may be unreachable or have crashed (see {@link BoundedCounterHandle#reclaim}), or other
+ * nodes may be using the rights first. Nothing was subtracted, and this node keeps the rights that it did receive.
  */
 public final class RightsNotReceived extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -10,19 +11,25 @@ public final class RightsNotReceived extends RuntimeException {
     private final long rights;
     private final long amount;
 
-    /** Says how much this node could take and how much was wanted. */
+    /**
+     * Creates the exception.
+     *
+     * @param key the key of the counter
+     * @param rights the rights that this node held when the request failed
+     * @param amount the requested amount
+     */
     public RightsNotReceived(String key, long rights, long amount) {
         super("Timed out waiting for rights to bounded counter [" + key + "]: needed " + amount + ", had " + rights);
         this.rights = rights;
         this.amount = amount;
     }
 
-    /** What this node could have taken. */
+    /** Returns the rights that this node held when the request failed. */
     public long rights() {
         return rights;
     }
 
-    /** What was to be taken. */
+    /** Returns the requested amount. */
     public long amount() {
         return amount;
     }

@@ -15,35 +15,46 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What somebody has seen and written, to be shown to another node: it then answers only once it has seen the same. So a user whose
- * requests reach one node after another reads what he wrote, never goes back in time, and writes over what he read (the session
- * guarantees of Terry et al., "Session guarantees for weakly consistent replicated data", PDIS 1994).
+ * A record of the writes that a client session has read or made. A node that is given the token responds only after it
+ * has received those writes. A user whose requests go to different nodes thereby gets read-your-writes, monotonic reads
+ * and writes-follow-reads (Terry et al., "Session guarantees for weakly consistent replicated data", PDIS 1994).
  *
- * <p>A token is short text that fits a cookie or a header. It covers the keys it was taken from, each as of then, and may ask for a
- * little more: what else was written in the same shards before. Whoever makes one up can make a read wait, nothing else.
+ * <pre>{@code
+ * cart.add("book");
+ * String cookie = cart.token().toString();
+ * // Later, on any node:
+ * cart.read(SessionToken.parse(cookie), Duration.ofSeconds(3));
+ * }</pre>
  *
- * @param seen by number of the shard: for each replica all writes up to the last that was seen
- * @param content hash of the writes in force if it was taken from one key; 0 if from several
+ * <p>The text form is short enough for a cookie or an HTTP header. A token covers the keys from which it was taken, as
+ * of that moment, and also earlier writes to other keys in the same shards. A forged token can only make a read wait.
+ *
+ * @param seen the version vector of each covered shard, by shard number
+ * @param content a hash of the key's live writes if the token was taken from a single key, otherwise 0
  */
 public record SessionToken(SortedMap<Integer, CausalContext> seen, long content) {
-    /** The most characters of a token: as many as a cookie holds. */
+    /** The maximum length of a token's text, chosen so that it fits in a cookie. */
     public static final int MOST_CHARACTERS = 4000;
 
-    /** Covers nothing: whoever has it is answered at once. Its text is empty. */
+    /** The token that covers nothing, so a read with it never waits. Its text is empty. */
     public static final SessionToken NONE = new SessionToken(Collections.emptySortedMap(), 0);
 
     private static final int VERSION = 1;
     private static final int MAX_BYTES = MOST_CHARACTERS / 4 * 3;
 
-    /** More than any replica ever writes. */
+    /** A bound that no replica's sequence number ever reaches. */
     private static final long MAX_SEQUENCE = 1L << 62;
 
-    /** The least a shard takes. */
+    /** The minimum encoded size of a shard's entry. */
     private static final int MIN_SHARD_BYTES = 2;
 
     private static final int MIN_ENTRY_BYTES = 2;
 
-    /** Copies the map and checks that the text is not too long. */
+    /**
+     * Creates a token with a copy of the map.
+     *
+     * @throws IllegalArgumentException if its text would exceed {@link #MOST_CHARACTERS}
+     */
     public SessionToken {
         seen = Collections.unmodifiableSortedMap(new TreeMap<>(seen));
         int characters = encode(seen, content).length();
@@ -54,10 +65,11 @@ public record SessionToken(SortedMap<Integer, CausalContext> seen, long content)
     }
 
     /**
-     * Reads the text of a token.
+     * Parses the text form of a token.
      *
-     * @param text what {@link #toString} gave, on any node; anybody may have changed it
-     * @throws IllegalArgumentException if it is no token; show the user what a new session sees, then
+     * @param text the result of {@link #toString} on any node; it is treated as untrusted input
+     * @throws IllegalArgumentException if the text is not a valid token, in which case the caller should start a new
+     *     session
      */
     public static SessionToken parse(String text) {
         if (text.isEmpty()) {
@@ -75,10 +87,11 @@ public record SessionToken(SortedMap<Integer, CausalContext> seen, long content)
     }
 
     /**
-     * The token that covers what either covers.
+     * Returns a token that covers everything that this token or the other covers.
      *
-     * @throws IllegalArgumentException if that takes more than {@link #MOST_CHARACTERS}: beyond a hundred keys, and never if both are
-     *     of the same key; keep one token for each part of your data, then
+     * @throws IllegalArgumentException if the result would exceed {@link #MOST_CHARACTERS}. This can happen with more
+     *     than about a hundred keys, but never with two tokens of the same key. To avoid it, keep a separate token for
+     *     each part of your data.
      */
     public SessionToken and(SessionToken other) {
         if (other.equals(NONE)) {
@@ -92,7 +105,7 @@ public record SessionToken(SortedMap<Integer, CausalContext> seen, long content)
         return new SessionToken(merged, content == other.content ? content : 0);
     }
 
-    /** The text to keep: letters, digits, {@code -} and {@code _} only. */
+    /** Returns the text form of the token, which contains only letters, digits, {@code -} and {@code _}. */
     @Override
     public String toString() {
         return encode(seen, content);

@@ -8,10 +8,10 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** A handle on a bounded counter, over its slot. */
+/** Implements {@link BoundedCounterHandle} on top of the local store. */
 record SlotBoundedCounter(KeySlot slot, CrdtStore store, HandleContext handleContext, RemoteTaker remoteTaker)
         implements BoundedCounterHandle, SlotNumberHandle {
-    /** Takes an amount for which this node has to ask others. */
+    /** Takes an amount for which this node must first request rights from other members. */
     @FunctionalInterface
     interface RemoteTaker {
         CompletionStage<Boolean> take(KeySlot slot, long amount, Duration timeout);

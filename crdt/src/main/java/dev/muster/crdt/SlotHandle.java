@@ -11,21 +11,18 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * What all handles over a slot do the same way.
+ * Default implementations shared by all handles that are backed by a {@link KeySlot} of the local store.
  *
- * @param <V> what its readers see
+ * @param <V> the type of the value that readers see
  */
 interface SlotHandle<V> extends Replicated<V>, Deletable {
-    /** Where the data is. */
     KeySlot slot();
 
-    /** Where its shard is. */
     CrdtStore store();
 
-    /** How it is watched. */
     HandleContext handleContext();
 
-    /** The value as this node sees it. */
+    /** Returns the value in this node's copy. */
     V currentValue();
 
     @Override

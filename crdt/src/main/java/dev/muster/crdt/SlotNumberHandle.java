@@ -3,7 +3,7 @@ package dev.muster.crdt;
 import dev.muster.membership.Subscription;
 import java.util.function.LongConsumer;
 
-/** What all handles over the slot of a number do the same way. */
+/** Default implementations shared by the handles of all counter types. */
 interface SlotNumberHandle extends SlotHandle<Long>, ReplicatedNumber {
     @Override
     default Long currentValue() {

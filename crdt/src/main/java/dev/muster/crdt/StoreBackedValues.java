@@ -16,13 +16,13 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Handles on the values in a map, or on those that are in none. */
+/** Creates handles, backed by the local store, on either the top-level values or the values of one map. */
 interface StoreBackedValues extends Values {
     CrdtStore store();
 
     HandleContext handleContext();
 
-    /** Null for the values that are in none. */
+    /** Returns the key of the enclosing map, or null for top-level values. */
     @Nullable
     Key parentMapKey();
 
@@ -106,7 +106,7 @@ interface StoreBackedValues extends Values {
         return key -> new SlotMap(slotFor(key, Key.Type.MAP), store(), handleContext());
     }
 
-    /** Those in no map. */
+    /** The values that are not nested in a map. */
     record TopLevel(CrdtStore store, HandleContext handleContext) implements StoreBackedValues {
         @Override
         public @Nullable Key parentMapKey() {
@@ -114,7 +114,7 @@ interface StoreBackedValues extends Values {
         }
     }
 
-    /** A counter handle over its slot. */
+    /** Implements {@link CounterHandle} on top of the local store. */
     record SlotCounter(CounterSlot slot, CrdtStore store, HandleContext handleContext)
             implements CounterHandle, SlotNumberHandle {
         @Override
@@ -133,7 +133,7 @@ interface StoreBackedValues extends Values {
         }
     }
 
-    /** A handle on a counter that only goes up, over its slot. */
+    /** Implements {@link GrowOnlyCounterHandle} on top of the local store. */
     record SlotGrowOnlyCounter(CounterSlot slot, CrdtStore store, HandleContext handleContext)
             implements GrowOnlyCounterHandle, SlotNumberHandle {
         @Override
@@ -150,7 +150,7 @@ interface StoreBackedValues extends Values {
         }
     }
 
-    /** A set handle over its slot. */
+    /** Implements the handles of all three set types on top of the local store. */
     record SlotSet<T>(KeySlot slot, Element<T> element, CrdtStore store, HandleContext handleContext)
             implements SetHandle<T>, GrowOnlySetHandle<T>, SlotHandle<Set<T>> {
         @Override
@@ -163,7 +163,8 @@ interface StoreBackedValues extends Values {
         public void remove(T value) {
             byte[] bytes = encodeElement(value);
             if (DerivedElements.isDerived(element) && !currentSet().contains(bytes)) {
-                // Otherwise an element that was written with other components could be listed but never removed.
+                // Otherwise an element written by a release with different record components could be listed but never
+                // removed.
                 DerivedElements.findStoredEncodings(value, element, currentSet()::forEach)
                         .forEach(this::removeEncoded);
             }
@@ -225,7 +226,7 @@ interface StoreBackedValues extends Values {
         }
     }
 
-    /** A register handle over its slot. */
+    /** Implements {@link RegisterHandle} on top of the local store. */
     record SlotRegister<T>(KeySlot slot, Element<T> element, CrdtStore store, HandleContext handleContext)
             implements RegisterHandle<T>, SlotHandle<Optional<T>> {
         @Override
@@ -255,7 +256,7 @@ interface StoreBackedValues extends Values {
         }
     }
 
-    /** A handle on a register with several values, over its slot. */
+    /** Implements {@link MultiRegisterHandle} on top of the local store. */
     record SlotMultiRegister<T>(KeySlot slot, Element<T> element, CrdtStore store, HandleContext handleContext)
             implements MultiRegisterHandle<T>, SlotHandle<Set<T>> {
         @Override
@@ -283,7 +284,7 @@ interface StoreBackedValues extends Values {
         }
     }
 
-    /** A flag handle over its slot. */
+    /** Implements {@link FlagHandle} for both flag types on top of the local store. */
     record SlotFlag(KeySlot slot, CrdtStore store, HandleContext handleContext)
             implements FlagHandle, SlotHandle<Boolean> {
         @Override
@@ -316,7 +317,7 @@ interface StoreBackedValues extends Values {
         }
     }
 
-    /** A map handle over its slot; its values are those below its key. */
+    /** Implements {@link MapHandle} on top of the local store. The map's values are the keys nested under its key. */
     record SlotMap(KeySlot slot, CrdtStore store, HandleContext handleContext)
             implements MapHandle, StoreBackedValues, SlotHandle<Set<String>> {
         @Override

@@ -1,25 +1,31 @@
 package dev.muster.crdt;
 
-/** A key or an element has more bytes than replicated data takes. Nothing was changed. */
+/** Thrown when a key or an element exceeds the size limit for replicated data. No data was changed. */
 public final class TooLarge extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 
     private final int bytes;
     private final int maxBytes;
 
-    /** Says what it is, as in "an element of [tags]", how many bytes it has and how many it may have. */
+    /**
+     * Creates the exception.
+     *
+     * @param description the object that is too large, such as "an element of [tags]"
+     * @param bytes its size in bytes
+     * @param maxBytes the limit in bytes
+     */
     public TooLarge(String description, int bytes, int maxBytes) {
         super(description + " must have at most " + maxBytes + " bytes, had " + bytes);
         this.bytes = bytes;
         this.maxBytes = maxBytes;
     }
 
-    /** How many it has. */
+    /** Returns the size of the rejected key or element in bytes. */
     public int bytes() {
         return bytes;
     }
 
-    /** How many it may have. */
+    /** Returns the size limit in bytes. */
     public int most() {
         return maxBytes;
     }

@@ -1,19 +1,22 @@
 package dev.muster.crdt;
 
-/** Replicated values of all types that can be in a map, by key: those of a node, or those in a {@link MapHandle}. */
+/**
+ * A namespace of replicated values, grouped by type: either a node's top-level values or the values in a
+ * {@link MapHandle}.
+ */
 public interface Values {
-    /** The counters. */
+    /** Returns the counters in this namespace. */
     Counters counters();
 
-    /** The sets. */
+    /** Returns the sets in this namespace. */
     Sets sets();
 
-    /** The registers. */
+    /** Returns the registers in this namespace. */
     Registers registers();
 
-    /** The flags. */
+    /** Returns the flags in this namespace. */
     Flags flags();
 
-    /** The maps. */
+    /** Returns the maps in this namespace. */
     Maps maps();
 }

@@ -1,22 +1,22 @@
 package dev.muster.crdt;
 
 /**
- * A key was asked for as one type and holds data of another, as far as this node has seen. Nothing was changed; give one of the two
- * another key.
+ * Thrown when a key is requested as one type but holds data of another type in this node's copy. No data was changed.
+ * Use a different key for one of the two values.
  */
 public final class WrongType extends IllegalStateException {
     private static final long serialVersionUID = 1L;
 
     private final String key;
 
-    /** Says which key it is, what was wanted and what is there. */
+    /** Creates the exception for a key that was requested as {@code requestedType} but holds an {@code actualType}. */
     public WrongType(String key, String requestedType, String actualType) {
         super("Key [" + key + "] was requested as a " + requestedType + " but holds a " + actualType
                 + "; use a different key for each type");
         this.key = key;
     }
 
-    /** The key. */
+    /** Returns the key that was requested. */
     public String key() {
         return key;
     }

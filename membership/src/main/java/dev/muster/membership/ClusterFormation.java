@@ -11,8 +11,22 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Brings a node into its cluster: joins the one that its contact points know, or forms it together with them. See
- * {@link dev.muster.membership.formation.FormationProtocol} for the rules. Thread safe.
+ * Joins a node to the cluster that it finds through its contact points, or forms a new cluster together with them if
+ * none exists. A new cluster needs the votes of {@link FormationSettings#initialNodes()} nodes, which prevents a split
+ * brain at startup.
+ *
+ * <p>A Muster {@code Node} starts formation by itself, using the settings {@code muster.seeds},
+ * {@code muster.discovery} and {@code muster.initial-nodes}. Use this class directly only with an actor system that you
+ * create yourself:
+ *
+ * <pre>{@code
+ * FormationSettings settings = FormationSettings.lan(new ContactSource.Dns("shop.internal", 7355), 3);
+ * ClusterFormation formation =
+ *         ClusterFormation.start(system, settings, members -> CompletableFuture.completedFuture(null));
+ * formation.confirmed().thenRun(() -> System.out.println("Joined the cluster"));
+ * }</pre>
+ *
+ * <p>This class is thread safe. {@link dev.muster.membership.formation.FormationProtocol} describes the protocol.
  */
 public final class ClusterFormation {
     private final FormationStatus status;
@@ -22,12 +36,17 @@ public final class ClusterFormation {
     }
 
     /**
-     * Starts to look for a cluster. Call it once for an actor system, which joins by no other means.
+     * Starts looking for a cluster to join or form, and returns immediately. Call this method once per actor system,
+     * and do not let the system join a cluster in any other way, such as through Pekko's seed nodes.
      *
-     * @param admission asked before this node joins a cluster through the given members: it joins when the stage
-     *     completes, and not at all if it fails or never completes. It is called on a thread of the actor system and must not
-     *     block
-     * @throws IllegalStateException if the failure detector of {@code system} is not ours, as formation needs its group
+     * @param system the actor system of this node
+     * @param settings the source of contact points, the quorum and the timeouts
+     * @param admission a check that runs before this node joins a cluster through the given members. The node joins
+     *     when the returned stage completes normally, and does not join if the stage fails or never completes. The
+     *     function is called on a thread of the actor system and must not block
+     * @return a handle for observing the progress
+     * @throws IllegalStateException if {@code system} does not use Muster's SWIM failure detector, which formation
+     *     needs to find other nodes
      */
     public static ClusterFormation start(
             ActorSystem<?> system, FormationSettings settings, Function<List<NodeId>, CompletionStage<?>> admission) {
@@ -36,8 +55,24 @@ public final class ClusterFormation {
     }
 
     /**
-     * The same for nodes that share a store, which keeps a record of their cluster: so nobody who starts anew forms a second one while the
-     * first lives on, and of two halves that do not see each other either may go on.
+     * Starts looking for a cluster to join or form, for nodes that share a store, and returns immediately. The store
+     * keeps a {@link ClusterRecord}, which prevents restarted nodes from forming a second cluster while the first is
+     * still running. It also breaks the tie when a partition splits the cluster into equal halves, so that either half
+     * can be the one that survives.
+     *
+     * <p>The witness is used only when Muster's downing provider is active, is not in dry-run mode, and uses the
+     * keep-majority strategy without a role. Call this method once per actor system, and do not let the system join a
+     * cluster in any other way.
+     *
+     * @param system the actor system of this node
+     * @param settings the source of contact points, the quorum and the timeouts
+     * @param admission a check that runs before this node joins a cluster through the given members. The node joins
+     *     when the returned stage completes normally, and does not join if the stage fails or never completes. The
+     *     function is called on a thread of the actor system and must not block
+     * @param witness the store that all nodes of the cluster share
+     * @return a handle for observing the progress
+     * @throws IllegalStateException if {@code system} does not use Muster's SWIM failure detector, which formation
+     *     needs to find other nodes
      */
     public static ClusterFormation start(
             ActorSystem<?> system,
@@ -48,27 +83,46 @@ public final class ClusterFormation {
                 FormationLauncher.start((ExtendedActorSystem) system.classicSystem(), settings, admission, witness));
     }
 
-    /** What this node waits for or warns of, for people; empty when all is well. */
+    /**
+     * Returns a human-readable description of what this node is waiting for, or a warning such as the presence of a
+     * second cluster. The text continues a sentence that starts with "This node", and is not meant to be parsed.
+     *
+     * @return the description, or an empty string if there is nothing to report
+     */
     public String waiting() {
         return status.statusText();
     }
 
-    /** What is wrong with the source of contact points, for people; empty when nothing. */
+    /**
+     * Returns a human-readable description of the current problem with the source of contact points, such as a failed
+     * DNS lookup or an invalid line in a file.
+     *
+     * @return the description, or an empty string if there is no problem
+     */
     public String complaint() {
         return status.discoveryProblem();
     }
 
-    /** The contact points as last answered; empty before the first answer. */
+    /** Returns the contact points from the latest successful lookup, or an empty set before the first one. */
     public SortedSet<ContactPoint> contacts() {
         return status.contacts();
     }
 
-    /** Completes when this node belongs to a cluster for good: a cluster that was just formed may still be given up. */
+    /**
+     * Returns a stage that completes when this node is a member of a confirmed cluster. Until then, a newly formed
+     * cluster can still be dissolved. The stage completes on {@code muster.swim.blocking-dispatcher}, and never
+     * completes if the node does not get that far.
+     */
     public CompletionStage<Void> confirmed() {
         return status.confirmed();
     }
 
-    /** Completes with the reason if this node gives up a cluster that was not confirmed. It is stopping then. */
+    /**
+     * Returns a stage that completes with a human-readable reason when this node abandons its cluster, typically
+     * because the cluster was not confirmed in time or because an older cluster was found. The node is then shutting
+     * down and must be restarted to join again. The stage also completes when formation stops for any other reason,
+     * such as the termination of the actor system. It completes on {@code muster.swim.blocking-dispatcher}.
+     */
     public CompletionStage<String> dissolved() {
         return status.dissolved();
     }

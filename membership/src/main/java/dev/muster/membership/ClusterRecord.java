@@ -6,27 +6,37 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What a {@link Witness} keeps for a cluster's name: which cluster is the present one, and who counts in it.
+ * The record that a {@link Witness} stores for a cluster name. It identifies the current cluster of that name and the
+ * members that count toward its quorum. Instances are immutable.
  *
- * @param revision how often the record was written; 0 if it never was, -1 if it cannot be
- * @param clusterId the id of the present cluster; 0 if there never was one
- * @param voters the members of which more than half must agree; nobody once all have left
- * @param out the last runs that were members and never will be again, the oldest first
+ * @param revision the number of times the record has been written; 0 if it was never written, and -1 if the store
+ *     cannot hold a record
+ * @param clusterId the id of the current cluster, or 0 if there is none
+ * @param voters the members of which a majority forms a quorum; empty once all members have left
+ * @param out the most recent former members, oldest first; these nodes can never become members again
  */
 public record ClusterRecord(long revision, long clusterId, SortedSet<NodeId> voters, List<NodeId> out) {
-    /** The most voters. */
+    /** The maximum number of voters in a record. */
     public static final int MOST_VOTERS = 1_000;
 
-    /** The most runs that are remembered as out. */
+    /** The maximum number of former members that a record retains in {@link #out()}. */
     public static final int MOST_OUT = 500;
 
-    /** Nobody has written yet. */
+    /** The initial record, returned by a store to which no record has been written yet. */
     public static final ClusterRecord NONE = new ClusterRecord(0, 0, Collections.emptySortedSet(), List.of());
 
-    /** The store has no place for a record, as when an earlier release made its tables; then there is no witness. */
+    /**
+     * The placeholder returned by a store that cannot hold a record, for example because an earlier Muster version
+     * created its tables. The cluster then runs without a witness.
+     */
     public static final ClusterRecord UNKEPT = new ClusterRecord(-1, 0, Collections.emptySortedSet(), List.of());
 
-    /** Checks the numbers and copies the nodes. */
+    /**
+     * Creates a record with copies of the given collections.
+     *
+     * @throws IllegalArgumentException if {@code revision} is less than -1, or if {@code voters} or {@code out} exceeds
+     *     its maximum size
+     */
     public ClusterRecord {
         if (revision < -1) {
             throw new IllegalArgumentException("revision must be at least -1, was " + revision);
@@ -39,12 +49,22 @@ public record ClusterRecord(long revision, long clusterId, SortedSet<NodeId> vot
         out = List.copyOf(out);
     }
 
-    /** The same once nobody of the cluster is left: any other may take its place. */
+    /**
+     * Returns a record with the same revision but no cluster id, voters or former members. It represents a cluster of
+     * which no member is left, so that any other cluster may replace it.
+     */
     public ClusterRecord without() {
         return new ClusterRecord(revision, 0, Collections.emptySortedSet(), List.of());
     }
 
-    /** What is written in place of this; of too many who are out the oldest are forgotten. */
+    /**
+     * Returns the record with the next revision, to be passed to {@link Witness#replace}.
+     *
+     * @param nextClusterId the id of the cluster in the new record
+     * @param nextVoters the voters in the new record
+     * @param nextOut the former members, oldest first; only the last {@link #MOST_OUT} are retained
+     * @throws IllegalArgumentException if there are more than {@link #MOST_VOTERS} voters
+     */
     public ClusterRecord next(long nextClusterId, SortedSet<NodeId> nextVoters, List<NodeId> nextOut) {
         List<NodeId> retained = nextOut.subList(Math.max(0, nextOut.size() - MOST_OUT), nextOut.size());
         return new ClusterRecord(revision + 1, nextClusterId, nextVoters, retained);

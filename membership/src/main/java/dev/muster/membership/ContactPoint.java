@@ -1,30 +1,38 @@
 package dev.muster.membership;
 
 /**
- * Where a node may be found before it is known which run of which process listens there.
+ * The network address at which a node may be found, such as a seed node. Unlike a {@link NodeId}, it does not identify
+ * a particular process, so it stays the same across restarts.
  *
- * @param host the canonical host of the transport
- * @param port the canonical port of the transport, 1 to 65535
+ * @param host the canonical host name or IP address of the node's transport
+ * @param port the canonical port of the node's transport, from 1 to 65535
  */
 public record ContactPoint(String host, int port) implements Comparable<ContactPoint> {
-    /** Checks both as {@link NodeId} does. */
+    /**
+     * Creates a contact point.
+     *
+     * @throws IllegalArgumentException if the host is blank or the port is out of range
+     */
     public ContactPoint {
         NodeId.requireValidAddress(host, port);
     }
 
-    /** The address as a node of {@link NodeId#ANY_RUN}, for messages to whoever listens there. */
+    /**
+     * Returns this address as a node id with the wildcard uid {@link NodeId#ANY_RUN}, for sending messages to whichever
+     * node listens there.
+     */
     public NodeId anyRun() {
         return new NodeId(host, port, NodeId.ANY_RUN);
     }
 
-    /** By host, then port. */
+    /** Compares by host, then by port. */
     @Override
     public int compareTo(ContactPoint other) {
         int byHost = host.compareTo(other.host);
         return byHost != 0 ? byHost : Integer.compare(port, other.port);
     }
 
-    /** {@code host:port}. */
+    /** Returns the address in the form {@code host:port}. */
     @Override
     public String toString() {
         return host + ":" + port;

@@ -5,27 +5,28 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A node the cluster has accepted, as this node sees it.
+ * An immutable snapshot of a cluster member, as seen by this node.
  *
- * @param node which run of which process
- * @param status where it stands in its life
- * @param roles what it was started for; sorted, may be empty
- * @param isReachable whether the failure detectors of the cluster reach it now; reversible
+ * @param node the identity of the member
+ * @param status the member's lifecycle status
+ * @param roles the roles that the member was started with, sorted; may be empty
+ * @param isReachable whether the cluster's failure detectors currently reach the member; an unreachable member can
+ *     become reachable again
  */
 public record Member(NodeId node, Status status, SortedSet<String> roles, boolean isReachable) {
-    /** Where a member stands in its life; it only ever moves forward. */
+    /** The lifecycle status of a member. It only advances in the order of these constants, and may skip some. */
     public enum Status {
-        /** Accepted, not yet counted. */
+        /** The cluster has accepted the node, but it is not yet a full member. */
         JOINING,
-        /** Counted; may host entities. */
+        /** The node is a full member and may host entities. */
         UP,
-        /** On its way out by its own wish, handing over what it hosts. */
+        /** The node is leaving gracefully and handing off what it hosts. */
         LEAVING,
-        /** Decided to be out; irreversible. */
+        /** The node has been downed, that is, expelled from the cluster. This is irreversible. */
         DOWN
     }
 
-    /** Copies the roles. */
+    /** Creates a member with an unmodifiable copy of the roles. */
     public Member {
         roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
     }

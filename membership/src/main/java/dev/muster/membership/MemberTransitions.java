@@ -4,11 +4,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The events that lead from one state of a member to a later one. A pure function, so replay and change are the same. */
+/**
+ * Computes the membership events that lead from one state of a member to a later one. Live updates and the replay for
+ * new subscribers both use this pure function, so they produce the same events.
+ */
 final class MemberTransitions {
     private MemberTransitions() {}
 
-    /** From {@code before}, empty for a node not known yet, to {@code after}, the same node. */
+    /**
+     * Returns the events that lead from {@code before} to {@code after}, two states of the same node. {@code before} is
+     * empty if the node was not known yet.
+     */
     static List<MembershipEvent> eventsBetween(Optional<Member> before, Member after) {
         List<MembershipEvent> events = new ArrayList<>();
         if (before.isEmpty()) {

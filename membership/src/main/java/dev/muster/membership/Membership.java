@@ -12,10 +12,22 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * Who is in the cluster and who can be reached, as this node sees it.
+ * This node's view of the cluster: the members, their reachability, and events for every change. Get the instance of a
+ * Muster node from {@code Node.membership()}.
  *
- * <p>Safe for use by any thread. Reading is wait-free and shows the newest state that this node has processed; two
- * reads may differ. Subscribers are called one at a time, on one thread of the actor system, and must not block.
+ * <pre>{@code
+ * Membership membership = node.membership();
+ * membership.members().forEach(member -> System.out.println(member.node() + " is " + member.status()));
+ * Subscription subscription = membership.subscribe(event -> {
+ *     if (event instanceof MembershipEvent.Unreachable) {
+ *         System.out.println("Cannot reach " + event.node().address());
+ *     }
+ * });
+ * }</pre>
+ *
+ * <p>This class is thread safe. Reads of the members are wait-free and return the latest state that this node has
+ * processed, so two consecutive reads may differ. Listeners passed to {@link #subscribe} are called one at a time on a
+ * thread of the actor system and must not block.
  */
 public final class Membership implements AutoCloseable {
     private final MembershipView view;
@@ -35,10 +47,11 @@ public final class Membership implements AutoCloseable {
     }
 
     /**
-     * Starts to follow the cluster of {@code system}. Call it once for a system, before the node joins, to miss
-     * nothing.
+     * Starts tracking the cluster membership of an actor system. Call this method once per system, before the node
+     * joins, so that no event is missed. A Muster {@code Node} does this by itself.
      *
-     * @throws RuntimeException when the system is not configured with {@code pekko.actor.provider = cluster}
+     * @param system the actor system of this node
+     * @throws RuntimeException if the system is not configured with {@code pekko.actor.provider = cluster}
      */
     public static Membership start(ActorSystem<?> system) {
         MembershipView view = MembershipView.of(system);
@@ -50,34 +63,47 @@ public final class Membership implements AutoCloseable {
         return new Membership(view, swim, DowningExtension.get(Adapter.toClassic(system)), actor);
     }
 
-    /** This node. Its status is {@link Member.Status#JOINING} until the cluster has accepted it. */
+    /**
+     * Returns this node as a member. Its status is {@link Member.Status#JOINING} until the cluster has made it a full
+     * member.
+     */
     public Member self() {
         return view.self();
     }
 
-    /** All members, sorted by node; empty before this node has joined. */
+    /** Returns a snapshot of all members, sorted by node id. The list is empty until this node has joined. */
     public List<Member> members() {
         return view.members();
     }
 
     /**
-     * What failure detection holds of this node and the others: verdicts, levels of suspicion, round trips, links. At most
-     * about a protocol period old, longer in clusters beyond a thousand nodes. {@link MembershipHealth#UNKNOWN} when the
-     * system uses another detector than SWIM.
+     * Returns the failure detector's view of this node and its peers: liveness, suspicion levels, round-trip times and
+     * link status. The snapshot is at most about one protocol period old, or older in clusters of more than a thousand
+     * nodes.
+     *
+     * @return the snapshot, or {@link MembershipHealth#UNKNOWN} if the system uses a failure detector other than SWIM
      */
     public MembershipHealth health() {
         return swim.health();
     }
 
-    /** What failure detection has counted so far; {@link SwimMetrics#NONE} when the system uses another detector than SWIM. */
+    /**
+     * Returns a snapshot of the failure detector's counters, or {@link SwimMetrics#NONE} if the system uses a failure
+     * detector other than SWIM.
+     */
     public SwimMetrics metrics() {
         return swim.metrics();
     }
 
     /**
-     * Calls {@code listener} first with the present, as events (joined, up, leaving or downed, unreachable, suspected and
-     * link down where they apply, one member after the other), then with each change. A listener that throws is logged and
-     * keeps its subscription.
+     * Subscribes to membership events. The listener first receives the current state as events, member by member:
+     * {@code Joined}, followed by {@code Up}, {@code Leaving} or {@code Downed}, and by {@code Unreachable},
+     * {@code Suspected} and {@code LinkDown}, as far as they apply. It then receives every change.
+     *
+     * <p>If the listener throws a {@link RuntimeException}, the exception is logged and the subscription continues.
+     *
+     * @param listener called with one event at a time on a thread of the actor system; must not block
+     * @return a handle that cancels the subscription when closed
      */
     public Subscription subscribe(Consumer<MembershipEvent> listener) {
         MembershipActor.Subscribe subscribe = new MembershipActor.Subscribe(listener);
@@ -86,27 +112,43 @@ public final class Membership implements AutoCloseable {
     }
 
     /**
-     * Says that the process of {@code node} has ended, so that the cluster need not find out. For whoever started it and saw it end; who
-     * says so of a node that still runs takes its entities from under it. Does nothing where Muster does not decide who is downed.
+     * Reports that the process of a node has terminated, so that the cluster can remove it without waiting for failure
+     * detection. This method is meant for a supervisor that started the process and observed its exit. It has no effect
+     * unless Muster's downing provider is in use.
+     *
+     * <p>Never call it for a node that may still be running: its entities would be started elsewhere while they are
+     * still active there.
+     *
+     * @param node the node whose process has terminated
      */
     public void ended(NodeId node) {
         downing.reportProcessExit(node);
     }
 
-    /** Whom this node has downed and why: its last hundred decisions, the oldest first. Empty where Muster does not down. */
+    /**
+     * Returns the last 100 downing decisions of this node, oldest first. Each one names the downed members and the
+     * reason. The list is empty unless Muster's downing provider is in use.
+     */
     public List<Decision> decisions() {
         return downing.decisions();
     }
 
     /**
-     * Calls {@code listener} with each decision of this node from now on, one after the other. It may block: that holds up other
-     * listeners to decisions, and nothing else.
+     * Subscribes to the future downing decisions of this node. Anything that the listener throws is logged, and the
+     * subscription continues.
+     *
+     * @param listener called with one decision at a time, in order, on {@code muster.swim.blocking-dispatcher}. It may
+     *     block, which delays only the other decision listeners
+     * @return a handle that cancels the subscription when closed
      */
     public Subscription onDecision(Consumer<Decision> listener) {
         return downing.addDecisionListener(listener);
     }
 
-    /** Ends all subscriptions; the cluster membership itself is not touched. */
+    /**
+     * Stops tracking the members and cancels all subscriptions made with {@link #subscribe}. The node does not leave
+     * the cluster.
+     */
     @Override
     public void close() {
         actor.tell(MembershipActor.Stop.INSTANCE);

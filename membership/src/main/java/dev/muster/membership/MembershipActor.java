@@ -25,13 +25,18 @@ import org.apache.pekko.cluster.ClusterEvent.UnreachableMember;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 
-/** Follows Pekko's cluster events, keeps {@link MembershipView} current, passes each change on. Decides nothing. */
+/**
+ * Applies Pekko's cluster events to the {@link MembershipView}, and publishes them to subscribers together with SWIM's
+ * suspicions and link changes. This actor makes no membership decisions.
+ */
 final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
 
-    /** What the actor is told. */
     sealed interface Command {}
 
-    /** Adds a listener; it is replayed the present first. Identity counts, so one listener may be added twice. */
+    /**
+     * Adds a listener, which first receives the current state as events. Subscriptions are compared by identity, so the
+     * same listener can be added twice.
+     */
     static final class Subscribe implements Command {
         private final Consumer<MembershipEvent> listener;
 
@@ -40,10 +45,10 @@ final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
         }
     }
 
-    /** Removes what {@code subscribe} added. */
+    /** Cancels the subscription that {@code subscribe} created. */
     record Unsubscribe(Subscribe subscribe) implements Command {}
 
-    /** Ends all subscriptions. */
+    /** Stops the actor, which cancels all subscriptions. */
     enum Stop implements Command {
         INSTANCE
     }
@@ -65,7 +70,7 @@ final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
         this.swim = swim.addListener(output -> self.tell(new SwimOutputReceived(output)));
     }
 
-    /** An actor that keeps {@code view} current, and passes on what {@code swim} sees. */
+    /** Creates the behavior, which subscribes to Pekko's cluster events and to the outputs of {@code swim}. */
     static Behavior<Command> create(MembershipView view, SwimExtension swim) {
         return Behaviors.setup(context -> {
             Cluster.get(context.getSystem())
@@ -125,7 +130,10 @@ final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
         return this;
     }
 
-    /** When this node shuts down, Pekko reports every member as removed; only of this node is that true. */
+    /**
+     * Removes a member from the view. When this node shuts down, Pekko reports every member as removed, so those
+     * reports are ignored except for the one about this node.
+     */
     private void onMemberRemoved(MemberRemoved removed) {
         NodeId node = MembershipView.toNodeId(removed.member().uniqueAddress());
         boolean isSelf = node.equals(view.self().node());
@@ -146,7 +154,10 @@ final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
         publish(List.of(new MembershipEvent.Removed(node)));
     }
 
-    /** Who was there before this node is not news. */
+    /**
+     * Logs when a member comes up and when this node starts to leave. Members that were up before this node are not
+     * logged.
+     */
     private void logEvent(MembershipEvent event) {
         boolean isSelf = event.node().equals(view.self().node());
         if (isSelf && event instanceof MembershipEvent.Leaving) {

@@ -1,47 +1,58 @@
 package dev.muster.membership;
 
 /**
- * Something that changed about one member, as this node sees it. Events about one node arrive in the order of its life,
- * the first is {@link Joined}, the last {@link Removed}. {@link Suspected}, {@link LinkDown} and their ends are told only
- * where SWIM is in use.
+ * A change to one member, as seen by this node. Subscribe with {@link Membership#subscribe}.
+ *
+ * <p>The events of one member arrive in lifecycle order: the first is {@link Joined} and the last is {@link Removed}.
+ * {@link Suspected}, {@link Trusted}, {@link LinkDown} and {@link LinkUp} are published only when the SWIM failure
+ * detector is in use.
  */
 public sealed interface MembershipEvent {
-    /** The node it is about. */
+    /** Returns the member that this event is about. */
     NodeId node();
 
-    /** The cluster has accepted the node. */
+    /** The cluster has accepted the node. This is the first event for every member. */
     record Joined(NodeId node) implements MembershipEvent {}
 
-    /** The node is counted and may host entities. */
+    /** The node has become a full member and may host entities. */
     record Up(NodeId node) implements MembershipEvent {}
 
-    /** A failure detector of the cluster does not reach the node; reversible. */
+    /**
+     * At least one failure detector in the cluster cannot reach the node. The node is still a member and may become
+     * {@link Reachable} again.
+     */
     record Unreachable(NodeId node) implements MembershipEvent {}
 
-    /** The failure detectors reach the node again. */
+    /** A node that was {@link Unreachable} is reachable again. */
     record Reachable(NodeId node) implements MembershipEvent {}
 
-    /** The node leaves by its own wish. */
+    /** The node has started to leave the cluster gracefully. */
     record Leaving(NodeId node) implements MembershipEvent {}
 
-    /** The cluster has decided that the node is out; irreversible. */
+    /** The cluster has downed the node, that is, decided to expel it. This is irreversible. */
     record Downed(NodeId node) implements MembershipEvent {}
 
-    /** The node is no longer a member and never will be again; a restart at its address is another node. */
+    /**
+     * The node is no longer a member and can never rejoin. A process that restarts at the same address is a new node
+     * with a different uid.
+     */
     record Removed(NodeId node) implements MembershipEvent {}
 
     /**
-     * The node missed a probe and may still refute (SWIM section 4.2). Ends with {@link Trusted}, {@link Unreachable} or
-     * {@link Removed}.
+     * The node missed a probe and is suspected of having failed, but can still refute the suspicion (SWIM section 4.2).
+     * The suspicion ends with {@link Trusted}, {@link Unreachable} or {@link Removed}.
      */
     record Suspected(NodeId node) implements MembershipEvent {}
 
-    /** The node is no longer suspected, and was not reported unreachable. */
+    /** The suspicion against the node was lifted before the node was reported as unreachable. */
     record Trusted(NodeId node) implements MembershipEvent {}
 
-    /** This node's own probes of the node are not answered, those of others are. Ends with {@link LinkUp} or {@link Removed}. */
+    /**
+     * The node does not answer this node's direct probes, but does answer those of other nodes. This state ends with
+     * {@link LinkUp} or {@link Removed}.
+     */
     record LinkDown(NodeId node) implements MembershipEvent {}
 
-    /** This node reaches the node without help again. */
+    /** The node answers this node's direct probes again after a {@link LinkDown}. */
     record LinkUp(NodeId node) implements MembershipEvent {}
 }

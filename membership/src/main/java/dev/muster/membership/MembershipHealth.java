@@ -4,20 +4,26 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What this node's failure detection holds of itself and of every other node it knows, at one moment. Knows more nodes
- * than the cluster has members while some are about to join.
+ * An immutable snapshot of the failure detector's view of this node and its peers, returned by
+ * {@link Membership#health()}. The peers can include nodes that are about to join and are not members yet.
  *
- * @param localHealth how much this node distrusts its own timing, 0 (well) to 8 (Lifeguard's local health multiplier)
- * @param isIsolated whether this node hears nobody at all, so that it may be the one that is cut off
- * @param peers the others, sorted by node
+ * @param localHealth Lifeguard's local health multiplier, from 0 (healthy) to 8. A higher value means that this node
+ *     may itself be slow, so it uses longer timeouts
+ * @param isIsolated whether this node receives messages from no peer at all, which suggests that it is the one that is
+ *     cut off
+ * @param peers the other nodes, sorted by node id
  */
 public record MembershipHealth(int localHealth, boolean isIsolated, List<PeerHealth> peers) {
-    /** Nothing is known, as SWIM is not in use. */
+    /** The empty snapshot that is returned when the SWIM failure detector is not in use. */
     public static final MembershipHealth UNKNOWN = new MembershipHealth(0, false, List.of());
 
     private static final int MAX_LOCAL_HEALTH = 8;
 
-    /** Checks the local health and copies the list. */
+    /**
+     * Creates a snapshot with a copy of the peers.
+     *
+     * @throws IllegalArgumentException if {@code localHealth} is not between 0 and 8
+     */
     public MembershipHealth {
         if (localHealth < 0 || localHealth > MAX_LOCAL_HEALTH) {
             throw new IllegalArgumentException("localHealth must be between 0 and 8, was " + localHealth);
@@ -25,7 +31,7 @@ public record MembershipHealth(int localHealth, boolean isIsolated, List<PeerHea
         peers = List.copyOf(peers);
     }
 
-    /** What is known of {@code node}; empty for this node and unknown ones. */
+    /** Returns the health of the given peer, or empty if it is unknown or is this node. */
     public Optional<PeerHealth> find(NodeId node) {
         return peers.stream().filter(peer -> peer.node().equals(node)).findFirst();
     }

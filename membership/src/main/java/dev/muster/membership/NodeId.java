@@ -1,20 +1,24 @@
 package dev.muster.membership;
 
 /**
- * One run of one process: where it listens, and the number that tells this run from an earlier one at the same
- * address. A restart is a new node.
+ * The identity of a node, which is one run of one process. It consists of the address and a uid that distinguishes the
+ * node from earlier processes at that address, so a restarted process is a new node.
  *
- * @param host the canonical host of the transport
- * @param port the canonical port of the transport, 1 to 65535
- * @param uid chosen at random when the process starts; {@link #ANY_RUN} stands for whichever run is found there
+ * @param host the canonical host name or IP address of the node's transport
+ * @param port the canonical port of the node's transport, from 1 to 65535
+ * @param uid a number chosen at random when the process starts, or the wildcard {@link #ANY_RUN}
  */
 public record NodeId(String host, int port, long uid) implements Comparable<NodeId> {
-    /** A uid that no process has: whichever run is found at the address. */
+    /** The wildcard uid, which stands for whichever node is running at an address. No real node has this uid. */
     public static final long ANY_RUN = 0;
 
     private static final int MAX_PORT = 65_535;
 
-    /** Checks the port and the host. */
+    /**
+     * Creates a node id.
+     *
+     * @throws IllegalArgumentException if the host is blank or the port is out of range
+     */
     public NodeId {
         requireValidAddress(host, port);
     }
@@ -28,17 +32,17 @@ public record NodeId(String host, int port, long uid) implements Comparable<Node
         }
     }
 
-    /** Where it listens, whichever run it is. */
+    /** Returns the address of this node without the uid. */
     public ContactPoint contactPoint() {
         return new ContactPoint(host, port);
     }
 
-    /** {@code host:port}, without the uid. */
+    /** Returns the address in the form {@code host:port}, without the uid. */
     public String address() {
         return host + ":" + port;
     }
 
-    /** By host, then port, then uid: a total order that is the same on every node. */
+    /** Compares by host, then by port, then by uid. This total order is the same on every node. */
     @Override
     public int compareTo(NodeId other) {
         int byHost = host.compareTo(other.host);
@@ -46,7 +50,7 @@ public record NodeId(String host, int port, long uid) implements Comparable<Node
         return byPort == 0 ? Long.compare(uid, other.uid) : byPort;
     }
 
-    /** {@code host:port#uid}, the uid in hexadecimal. */
+    /** Returns the id in the form {@code host:port#uid}, with the uid in hexadecimal. */
     @Override
     public String toString() {
         return address() + "#" + Long.toHexString(uid);

@@ -7,12 +7,25 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * Whether this node may act for the cluster. A quorum of the members grants a lease again and again; a node that they do not hear,
- * or that was paused, loses it by itself before another may take its place.
+ * The lease that permits this node to act on behalf of the cluster. A quorum of the members renews it continuously. If
+ * the node is cut off from the quorum or is paused, its lease expires on its own before another node may take over its
+ * work.
  *
- * <p>Whoever acts for something that must live only once asks before it begins, and again before what it has done leaves it. Muster's
- * entities do so by themselves. Where Muster does not decide who is downed, there is no lease and the answer is always yes. Thread
- * safe; asking takes some nanoseconds and never waits.
+ * <p>Code that must run on only one node at a time should check the lease before it starts work, and again before it
+ * makes the result visible. Muster's entities do this automatically.
+ *
+ * <pre>{@code
+ * NodeLease lease = NodeLease.of(node.system());
+ * if (lease.isValid()) {
+ *     Report report = buildReport();
+ *     if (lease.isValid()) {
+ *         publish(report);
+ *     }
+ * }
+ * }</pre>
+ *
+ * <p>If Muster's downing provider is not in use, or {@code muster.downing.dry-run} is on, there is no lease and
+ * {@link #isValid()} always returns true. This class is thread safe. A check takes a few nanoseconds and never blocks.
  */
 public final class NodeLease {
     private final DowningExtension extension;
@@ -21,29 +34,41 @@ public final class NodeLease {
         this.extension = extension;
     }
 
-    /** That of the node that runs {@code system}. */
+    /** Returns the lease of the node that runs the given actor system. */
     public static NodeLease of(ActorSystem<?> system) {
         return new NodeLease(DowningExtension.get(Adapter.toClassic(system)));
     }
 
-    /** Whether this node may act now. */
+    /** Returns whether this node may act on behalf of the cluster right now. */
     public boolean isValid() {
         return extension.mayAct();
     }
 
-    /** For how long it may, if nobody renews the lease; zero when it may not. */
+    /**
+     * Returns how long the lease remains valid if it is not renewed.
+     *
+     * @return the remaining time; zero if the lease is not valid, and {@code Long.MAX_VALUE} nanoseconds if leases are
+     *     not in use
+     */
     public Duration left() {
         return extension.remainingLeaseTime();
     }
 
-    /** Completes once this node has a lease for the first time, which is about when it becomes a member. */
+    /**
+     * Returns a stage that completes when this node first obtains a lease, which is at about the time it becomes a
+     * member. If leases are not in use, the stage is already complete. A pending stage completes on
+     * {@code muster.swim.blocking-dispatcher}.
+     */
     public CompletionStage<Void> granted() {
         return extension.whenFirstLeaseGranted();
     }
 
     /**
-     * Completes when no removed member can act any more: at once, as a rule, as members are downed when that is so. Later if one was
-     * downed by other means than Muster's. Who gives the place of a removed member to another waits for this.
+     * Returns a stage that completes when the leases of all removed members have expired. Wait for it before you
+     * reassign the work of a removed member to another node.
+     *
+     * <p>The stage is normally already complete, because Muster downs a member only once it can no longer act. It
+     * completes later, on {@code muster.swim.blocking-dispatcher}, if a member was downed by other means.
      */
     public CompletionStage<Void> othersEnded() {
         return extension.whenRemovedMembersFenced();

@@ -4,16 +4,17 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node's failure detection holds of another node at one moment.
+ * An immutable snapshot of the failure detector's view of one other node.
  *
- * @param node the other node
- * @param liveness the verdict of the group, as far as it has come round to this node
- * @param incarnation how often the node has refuted an accusation; raised by itself only
- * @param suspicionLevel how improbable its present silence is, on the logarithmic scale of the φ accrual detector
- *     (Hayashibara et al., SRDS 2004): 0 when it has just been heard, about 1 for one error in ten, 2 for one in a hundred.
- *     At least 0 and bounded. It marks nobody unreachable; use it to prefer the less suspect of two nodes
- * @param roundTrip the 99th percentile of the round trips to it; null before the first
- * @param link whether this node reaches it without help
+ * @param node the peer
+ * @param liveness the peer's SWIM status, according to the gossip that has reached this node
+ * @param incarnation the peer's incarnation number, which only the peer itself raises, to refute a suspicion
+ * @param suspicionLevel how unlikely the peer's current silence is if the peer is alive, on the logarithmic scale of
+ *     the φ accrual failure detector (Hayashibara et al., SRDS 2004). It is 0 just after a message from the peer. At 1,
+ *     suspecting the peer would be wrong about one time in ten, and at 2 one time in a hundred. The value is finite and
+ *     never negative. It never marks a node as unreachable; use it to prefer the less suspect of two nodes
+ * @param roundTrip the 99th percentile of the round-trip times to the peer, or null before the first measurement
+ * @param link whether this node reaches the peer directly
  */
 public record PeerHealth(
         NodeId node,
@@ -22,25 +23,30 @@ public record PeerHealth(
         double suspicionLevel,
         @Nullable Duration roundTrip,
         Link link) {
-    /** What the group holds of a node. */
+    /** The status of a peer in the SWIM protocol. */
     public enum Liveness {
-        /** It answers. */
+        /** The peer answers probes. */
         ALIVE,
-        /** It missed a probe, and may still refute. */
+        /** The peer missed a probe and can still refute the suspicion. */
         SUSPECT,
-        /** It did not refute in time; reversible. */
+        /** The peer did not refute a suspicion in time. It can still become alive again. */
         UNREACHABLE
     }
 
-    /** Whether this node reaches the other one without help. */
+    /** The status of the direct network path from this node to a peer. */
     public enum Link {
-        /** It does. */
+        /** The direct path is not known to be broken. */
         UP,
-        /** It does not, while others do. */
+        /** The peer does not answer this node's direct probes, but other nodes can reach it. */
         DOWN
     }
 
-    /** Checks the incarnation and the level. */
+    /**
+     * Creates a snapshot.
+     *
+     * @throws IllegalArgumentException if {@code incarnation} is negative, or if {@code suspicionLevel} is negative or
+     *     not finite
+     */
     public PeerHealth {
         if (incarnation < 0) {
             throw new IllegalArgumentException("incarnation must be at least 0, was " + incarnation);

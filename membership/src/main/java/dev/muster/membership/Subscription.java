@@ -1,8 +1,11 @@
 package dev.muster.membership;
 
-/** A listener that was registered somewhere; closing it, once or more often, ends the calls. */
+/** A handle for a registered listener. Closing it unregisters the listener. */
 public interface Subscription extends AutoCloseable {
-    /** Ends the calls. One that is under way on another thread may still finish. Never blocks, never throws. */
+    /**
+     * Unregisters the listener. A call to the listener that is already in progress on another thread may still finish.
+     * This method is idempotent, never blocks and never throws.
+     */
     @Override
     void close();
 }

@@ -10,16 +10,19 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Which nodes are suspected, and which links are down, and the events that tell of it. SWIM knows more nodes than the
- * cluster has members, and knows them earlier; only of members events are told. A suspicion that the cluster has come to
- * report as unreachable has ended with that. Pure. Not thread safe.
+ * Tracks which nodes are suspected and which direct links are down, and turns changes into {@link MembershipEvent}s.
+ *
+ * <p>SWIM tracks more nodes than the cluster has members, and learns of them earlier, but events are produced only for
+ * members. A suspicion ends without an event of its own once the cluster reports the member as unreachable.
+ *
+ * <p>This class is pure and not thread safe.
  */
 final class SuspicionTracker {
     private final SortedSet<NodeId> suspectedBySwim = new TreeSet<>();
     private final SortedSet<NodeId> reportedSuspects = new TreeSet<>();
     private final SortedSet<NodeId> brokenLinks = new TreeSet<>();
 
-    /** Whom {@code output} is about; empty when it is about no other node. */
+    /** Returns the peer that {@code output} concerns, or empty if it is not about a peer's status or link. */
     static Optional<NodeId> affectedNode(SwimOutput output) {
         if (output instanceof SwimOutput.MemberChanged changed) {
             return Optional.of(changed.after().node());
@@ -27,7 +30,10 @@ final class SuspicionTracker {
         return output instanceof SwimOutput.LinkChanged changed ? Optional.of(changed.peer()) : Optional.empty();
     }
 
-    /** What SWIM saw of a node, and that node as a member, if it is one. */
+    /**
+     * Applies an output of SWIM and returns the events to publish. {@code affectedMember} is the member that the output
+     * concerns, or empty if that node is not a member.
+     */
     List<MembershipEvent> onSwimOutput(SwimOutput output, Optional<Member> affectedMember) {
         List<MembershipEvent> events = new ArrayList<>();
         if (output instanceof SwimOutput.MemberChanged changed) {
@@ -43,7 +49,10 @@ final class SuspicionTracker {
         return events;
     }
 
-    /** A member is new, or was seen to change. */
+    /**
+     * Returns the events to publish after a member was added or changed. These include suspicions and broken links that
+     * SWIM detected before the node became a member.
+     */
     List<MembershipEvent> onMemberChanged(Member member, boolean isNew) {
         List<MembershipEvent> events = new ArrayList<>();
         if (!member.isReachable()) {
@@ -56,7 +65,7 @@ final class SuspicionTracker {
         return events;
     }
 
-    /** What a listener that comes now must be told of {@code node}, a member. */
+    /** Returns the events that bring a new subscriber up to date on the member {@code node}. */
     List<MembershipEvent> replayEventsFor(NodeId node) {
         List<MembershipEvent> events = new ArrayList<>();
         if (reportedSuspects.contains(node)) {
@@ -68,7 +77,7 @@ final class SuspicionTracker {
         return events;
     }
 
-    /** The node is gone for ever. */
+    /** Discards all state of a node that has left the cluster permanently. */
     void remove(NodeId node) {
         suspectedBySwim.remove(node);
         reportedSuspects.remove(node);

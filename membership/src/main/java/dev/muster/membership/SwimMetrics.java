@@ -5,22 +5,23 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What this node's failure detection has counted since it was started: what it did, and everything it dropped, bounded or
- * retried. Names are words in lower case joined by dashes, such as {@code probes-failed}, {@code refutations} or
- * {@code frames-dropped-malformed}; a counter never falls.
+ * An immutable snapshot of the SWIM failure detector's counters on this node, returned by {@link Membership#metrics()}.
+ * The counters cover the protocol's activity since the node started, including everything that was dropped, limited or
+ * retried, and they never decrease. Their names are lowercase words joined by dashes, such as {@code probes-failed},
+ * {@code refutations} or {@code frames-dropped-malformed}.
  *
- * @param counts by name; empty when SWIM is not in use
+ * @param counts the counter values by name; empty if SWIM is not in use
  */
 public record SwimMetrics(SortedMap<String, Long> counts) {
-    /** Nothing is counted, as SWIM is not in use. */
+    /** The empty snapshot that is returned when the SWIM failure detector is not in use. */
     public static final SwimMetrics NONE = new SwimMetrics(Collections.emptySortedMap());
 
-    /** Copies the counts. */
+    /** Creates a snapshot with an unmodifiable copy of the counters. */
     public SwimMetrics {
         counts = Collections.unmodifiableSortedMap(new TreeMap<>(counts));
     }
 
-    /** The count of that name; 0 when there is none. */
+    /** Returns the value of the named counter, or 0 if there is no such counter. */
     public long count(String name) {
         return counts.getOrDefault(name, 0L);
     }

@@ -3,20 +3,29 @@ package dev.muster.membership;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A store that outlives every process and that the nodes of a cluster share. It keeps one {@link ClusterRecord} for the cluster's name and
- * replaces it only for who knows the present one. So it can tell a node that starts anew whether its cluster lives on, and which half of
- * a cluster goes on without the other. Thread safe; nothing blocks.
+ * A durable store, shared by all nodes of a cluster, that acts as a tiebreaker. It holds one {@link ClusterRecord} for
+ * the cluster name and updates it by compare-and-set. A restarted node reads the record to find out whether its cluster
+ * may still be running. When a partition splits the cluster into equal halves, the record decides which half survives.
+ *
+ * <p>Implementations must be thread safe and must not block.
  */
 public interface Witness {
     /**
-     * The present record, with every write in it that was answered before, and with none that could still be undone; {@link
-     * ClusterRecord#UNKEPT} if the store has no place for it. Fails if the store does not answer.
+     * Reads the current record. The result reflects every write that has been acknowledged, and no write that could
+     * still be rolled back.
+     *
+     * @return a stage with the record, which is {@link ClusterRecord#NONE} if none was ever written and
+     *     {@link ClusterRecord#UNKEPT} if the store cannot hold one. The stage fails if the store does not respond
      */
     CompletionStage<ClusterRecord> read();
 
     /**
-     * Writes {@code next} if the revision of the present record is the one before; completes with the record that is present then, which
-     * is {@code next} if it was written. After a failure it may have been written, or may still be.
+     * Atomically writes {@code next} if the revision of the stored record is exactly one less than that of
+     * {@code next}.
+     *
+     * @param next the new record, usually created with {@link ClusterRecord#next}
+     * @return a stage with the record that is stored afterward, which is {@code next} if the write succeeded. If the
+     *     stage fails, the outcome is unknown: the write may have been applied, or may still be applied later
      */
     CompletionStage<ClusterRecord> replace(ClusterRecord next);
 }

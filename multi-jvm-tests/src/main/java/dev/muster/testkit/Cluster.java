@@ -24,17 +24,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of real JVMs on this machine, started for one test method and ended after it. Thread safe.
+ * A cluster of real JVMs on this machine, which is started for one test method and shut down after it. Declare it as a
+ * parameter of a method in a {@link ClusterTest}:
  *
- * <p>Nothing here sleeps and hopes: every wait is for a condition, has a deadline, and says on failure what every node
- * believed. What nodes see they push by themselves; a wait looks again with each event. A deadline moves by the time that
- * the machine stood still, and does not pass while a node is debugged.
+ * <pre>{@code
+ * cluster.awaitAllUp();
+ * ClusterNode victim = cluster.node("n2");
+ * victim.kill();
+ * victim.restart();
+ * cluster.awaitAllUp();
+ * }</pre>
+ *
+ * <p>Every wait has a condition and a timeout. Nodes push their membership events to the test, and each event causes
+ * the condition to be evaluated again. A wait that times out reports each node's view of the membership. Timeouts are
+ * extended by the time for which the host stalled, and are suspended while a node is being debugged.
+ *
+ * <p>This class is thread safe.
  */
 public final class Cluster implements AutoCloseable {
-    /** How long waits last that do not say: generous, for a busy machine; a condition that holds ends them at once. */
+    /**
+     * The default timeout of waits: three minutes. It is generous to allow for a busy machine; a wait returns as soon
+     * as its condition holds.
+     */
     public static final Duration PATIENCE = Duration.ofMinutes(3);
 
-    /** How long a node may take to say who hosts an entity, before the next is asked. */
+    /** The timeout for asking one node which member hosts an entity. */
     private static final Duration OWNER_TIMEOUT = Duration.ofSeconds(3);
 
     private final ClusterResources resources;
@@ -67,7 +81,7 @@ public final class Cluster implements AutoCloseable {
         this.waiter = new ConditionWaiter(recorder.events(), diagnostics);
     }
 
-    /** Starts the first nodes; on failure the cluster is to be closed. */
+    /** Starts the initial nodes. If this fails, the caller must close the cluster. */
     void startInitialNodes() {
         switch (settings.formation()) {
             case FIRST_ALONE -> {
@@ -86,7 +100,7 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /** As {@link #start()}, with that release. */
+    /** Like {@link #start()}, but the new node runs the given release. */
     public synchronized ClusterNode start(Release release) {
         launcher.setRelease(nextName(), release);
         return start();
@@ -96,7 +110,10 @@ public final class Cluster implements AutoCloseable {
         return "n" + (nodes.size() + 1);
     }
 
-    /** Starts one more node and returns once it is up; the new node has the next name. */
+    /**
+     * Adds a node to the cluster and returns once it is up. The node gets the next name in the sequence {@code n1},
+     * {@code n2}, and so on.
+     */
     public synchronized ClusterNode start() {
         String name = nextName();
         return launch(name, process -> {
@@ -110,7 +127,7 @@ public final class Cluster implements AutoCloseable {
         return new ClusterNode(this, name, attachments.getOrAttach(name).address(), process);
     }
 
-    /** Starts the JVM of a node and hands it over once the node is up. */
+    /** Starts a node's JVM and passes it to {@code wrapper} once the node is up. */
     <R> R launch(String name, Function<JvmProcess<Node>, R> wrapper) {
         attachments.getOrAttach(name);
         faults.applyToNetwork();
@@ -118,39 +135,39 @@ public final class Cluster implements AutoCloseable {
                 name, () -> callableMembers().map(ClusterNode::address).toList(), wrapper);
     }
 
-    /** All nodes in the order of their first start, running or not. */
+    /** Returns all nodes, running or not, in the order in which they were first started. */
     public List<ClusterNode> nodes() {
         return List.copyOf(nodes);
     }
 
     /**
-     * The nodes of these names, in this order.
+     * Returns the nodes with the given names, in the given order.
      *
-     * @throws IllegalArgumentException if there is none of one of the names
+     * @throws IllegalArgumentException if a name is unknown
      */
     public List<ClusterNode> nodes(String... names) {
         return Arrays.stream(names).map(this::node).toList();
     }
 
-    /** The nodes whose JVM runs, paused ones included. */
+    /** Returns the nodes whose JVM is running, including paused ones. */
     public List<ClusterNode> living() {
         return nodes.stream().filter(ClusterNode::isAlive).toList();
     }
 
-    /** The nodes that can be called: their JVM runs and is not paused. */
+    /** Returns the nodes that accept calls: those whose JVM is running and not paused. */
     public List<ClusterNode> awake() {
         return living().stream().filter(node -> !node.isPaused()).toList();
     }
 
-    /** Those that can be called and have not ended themselves. */
+    /** Returns the nodes that accept calls and have not been removed from the cluster. */
     private Stream<ClusterNode> callableMembers() {
         return awake().stream().filter(node -> !node.isTerminated());
     }
 
     /**
-     * The node of that name.
+     * Returns the node with the given name, such as {@code n1}.
      *
-     * @throws IllegalArgumentException if there is none
+     * @throws IllegalArgumentException if the name is unknown
      */
     public ClusterNode node(String name) {
         return nodes.stream()
@@ -160,9 +177,10 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * A running node that is neither {@code node} nor paused, and has not ended itself as a downed one does.
+     * Returns a node other than {@code node} that is running, not paused and not {@linkplain ClusterNode#isTerminated
+     * terminated}.
      *
-     * @throws IllegalStateException if there is none
+     * @throws IllegalStateException if there is no such node
      */
     public ClusterNode anyOther(ClusterNode node) {
         return callableMembers()
@@ -171,7 +189,10 @@ public final class Cluster implements AutoCloseable {
                 .orElseThrow(() -> new IllegalStateException("No node other than " + node + " is running"));
     }
 
-    /** Stops each node and starts it again, one after the other, each only after all see the one before up again. */
+    /**
+     * Gracefully stops and restarts each node in turn. After every stop and every restart, it waits until all running
+     * nodes see each other as up.
+     */
     public void rollingRestart() {
         for (ClusterNode node : nodes()) {
             node.stop();
@@ -182,11 +203,12 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Ends all faults, resumes paused nodes, and starts every node again that does not run or is no member any more, as a
-     * downed node, all of them at the same time. Does so again if more of them end meanwhile, as by a decision that was
-     * under way. Returns once all nodes are up and see each other.
+     * Restores the cluster after faults, and returns once all nodes are up and see each other. It heals all faults,
+     * resumes paused nodes, and concurrently restarts all nodes that have exited or were downed. It repeats the
+     * restarts if more nodes terminate in the meantime, for example because of a downing decision that was already in
+     * progress.
      *
-     * @throws AssertionError if they are not all up after eight tries of 25 s each
+     * @throws AssertionError if the nodes are not all up after eight attempts of 25 seconds each
      */
     public void recover() {
         faults.activeHandles().forEach(FaultInForce::heal);
@@ -195,20 +217,28 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Waits until every running node sees exactly the running nodes, all of them up and reachable. A paused node runs, but
-     * is not asked. As every wait it fails at once when a node has ended by itself: {@link ClusterNode#awaitExit}.
+     * Waits up to {@link #PATIENCE} until every running node sees exactly the running nodes, all up and reachable. A
+     * paused node counts as running, but its own view is not checked. Like every wait, this fails immediately if a JVM
+     * has exited unexpectedly; see {@link ClusterNode#awaitExit}.
+     *
+     * @throws AssertionError if the wait times out
      */
     public void awaitAllUp() {
         awaitAllUp(PATIENCE);
     }
 
-    /** As {@link #awaitAllUp()}, with its own deadline. */
+    /** Like {@link #awaitAllUp()}, with the given timeout. */
     public void awaitAllUp(Duration timeout) {
         List<String> expected = View.expectedLines(living());
         await("every running node sees " + expected, timeout, () -> View.allSeeExactly(awake(), living()));
     }
 
-    /** Waits until each of {@code expectedNodes} sees exactly these, all of them up and reachable. */
+    /**
+     * Waits until each of the given nodes sees exactly the given nodes, all up and reachable. Use it for one side of a
+     * partition.
+     *
+     * @throws AssertionError if the wait times out
+     */
     public void awaitUp(Collection<ClusterNode> expectedNodes, Duration timeout) {
         await(
                 "each of " + expectedNodes + " sees " + View.expectedLines(expectedNodes),
@@ -217,17 +247,17 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * The running node that hosts an entity; waits until one does. An entity, and all that share its shard, has no host
-     * before the first message to it: send one first.
+     * Waits until a running node hosts the given entity, and returns that node. A shard has no owner until one of its
+     * entities has received a request, so send a request first.
      *
-     * @throws AssertionError if none does within {@link #PATIENCE}
+     * @throws AssertionError if no running node hosts the entity within {@link #PATIENCE}
      */
     public ClusterNode ownerOf(Class<?> type, String id) {
         String description = "a running node hosts " + type.getSimpleName() + " " + id;
         return waiter.awaitValue(description, PATIENCE, () -> findOwner(type, id));
     }
 
-    /** One that is cut off may not know; then the next is asked. */
+    /** Queries the members in turn, because a partitioned node may have no location for the shard. */
     private Optional<ClusterNode> findOwner(Class<?> type, String id) {
         return callableMembers()
                 .map(member -> member.call(node -> node.where(type, id)
@@ -241,10 +271,11 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Waits until {@code condition} holds. A condition that throws does not hold yet.
+     * Waits until {@code condition} holds. The condition is evaluated on the calling thread after every event and about
+     * every 100 ms. If it throws, it counts as not yet true.
      *
-     * @param description the condition in words, for the message
-     * @throws AssertionError if it does not hold within that time; says what every node believed
+     * @param description describes the condition in the timeline and the failure message
+     * @throws AssertionError if the wait times out; the message includes each node's view of the membership
      */
     public void await(String description, Duration timeout, BooleanSupplier condition) {
         recorder.recordAction("wait until " + description);
@@ -253,33 +284,39 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Watches {@code condition} for {@code duration}: it must hold now, at the end, and whenever it is looked at between, about
-     * every 100 ms. A condition that throws does not hold.
+     * Asserts that {@code condition} holds throughout {@code duration}. The condition is evaluated on the calling
+     * thread at the start, at the end, and about every 100 ms in between. If it throws, it counts as false.
      *
-     * @param description the condition in words, for the message
-     * @throws AssertionError at once when it does not hold; says what every node believed
+     * @param description describes the condition in the timeline and the failure message
+     * @throws AssertionError as soon as the condition is false; the message includes each node's view of the membership
      */
     public void during(String description, Duration duration, BooleanSupplier condition) {
         recorder.recordAction("watch for " + duration.toMillis() / 1000.0 + " s that " + description);
         waiter.assertHoldsFor(description, duration, condition);
     }
 
-    /** Waits, at most {@link #PATIENCE}, until {@code condition} holds on every running node that is not paused. */
+    /**
+     * Waits up to {@link #PATIENCE} until {@code condition} holds on every node that is running and not paused. The
+     * condition is serialized and evaluated in each node's JVM.
+     *
+     * @param description describes the condition in the timeline and the failure message
+     * @throws AssertionError if the wait times out
+     */
     public void awaitOnAll(String description, RemoteCall<Node, Boolean> condition) {
         await(description, PATIENCE, () -> awake().stream().allMatch(node -> node.call(condition)));
     }
 
-    /** What nodes have pushed, in the order of arrival; the last 10,000 events. */
+    /** Returns the last 10,000 events that nodes have pushed to the test, in order of arrival. */
     public List<ClusterEvent> events() {
         return recorder.events().events();
     }
 
     /**
-     * The first event as {@code predicate}, of those that nodes have pushed since the test began and those that they push
-     * within that time.
+     * Returns the first event that matches {@code predicate}, waiting for one if necessary. Events pushed before this
+     * call are considered too; see {@link #events}.
      *
-     * @param description the event in words, for the message
-     * @throws AssertionError if none comes within that time; says what every node believed
+     * @param description describes the event in the timeline and the failure message
+     * @throws AssertionError if the wait times out; the message includes each node's view of the membership
      */
     public ClusterEvent awaitEvent(String description, Duration timeout, Predicate<ClusterEvent> predicate) {
         recorder.recordAction("wait for " + description);
@@ -287,9 +324,9 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * The network between the nodes, to put faults on.
+     * Returns the network between the nodes, which is used to inject network faults.
      *
-     * @throws IllegalStateException if {@link ClusterTest#faults} declares none on links
+     * @throws IllegalStateException if {@link ClusterTest#faults} declares no network fault
      */
     public Network network() {
         if (network == null) {
@@ -301,9 +338,9 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * The disk to which all nodes write their journal.
+     * Returns the disk that holds the journal of all nodes.
      *
-     * @throws IllegalStateException if {@link ClusterTest#faults} lacks {@code FaultKind.DISK_FULL}
+     * @throws IllegalStateException if {@link ClusterTest#faults} does not include {@code FaultKind.DISK_FULL}
      */
     public ClusterDisk disk() {
         requireDeclared(FaultKind.DISK_FULL);
@@ -322,12 +359,13 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Begins to carry out a plan; its times count from now. Nodes that it crashes are started again when the fault ends. A
-     * disk is shared by all nodes, so that it is full for all of them.
+     * Starts executing a fault plan in the background. The times in the plan are relative to this call. A node that the
+     * plan crashes is restarted when that fault ends. All nodes share one disk, so a full disk affects all of them.
      *
-     * @throws IllegalArgumentException if it names a node that does not exist, or a fault for the simulator only; nothing has
-     *     begun then
-     * @throws IllegalStateException if it holds a kind of fault that {@link ClusterTest#faults} lacks; nothing has begun then
+     * @throws IllegalArgumentException if the plan names an unknown node or contains a fault that only the simulator
+     *     supports; no fault has been started
+     * @throws IllegalStateException if the plan contains a kind of fault that is not declared in
+     *     {@link ClusterTest#faults}; no fault has been started
      */
     public PlanRun run(FaultPlan plan) {
         faults.requireUsable(plan);
@@ -335,34 +373,40 @@ public final class Cluster implements AutoCloseable {
         return nodeFaults.startPlan(plan);
     }
 
-    /** Carries out a plan, and {@code workload} once in this thread meanwhile; returns when both are over. */
+    /**
+     * Executes a fault plan while running {@code workload} once on the calling thread, and returns when both have
+     * finished. See {@link #run(FaultPlan)}.
+     */
     public void runUnder(FaultPlan plan, Runnable workload) {
         PlanRun run = run(plan);
         workload.run();
         run.await();
     }
 
-    /** Writes a line into the timeline of the test, {@code timeline.txt}. */
+    /** Adds a line to the test's timeline, which is written to {@code timeline.txt} if the test fails. */
     public void note(String text) {
         recorder.recordAction(text);
     }
 
-    /** The seed of all chance in this test: {@code -Dcluster.seed}, or drawn and printed. */
+    /**
+     * Returns the seed of all random choices in this test. It is set by {@code -Dcluster.seed}, or else chosen at
+     * random and printed.
+     */
     public long seed() {
         return settings.seed();
     }
 
-    /** Where the test's logs and data are, and where the reports go when it fails. */
+    /** Returns the directory that holds the test's logs and data, and its reports if it fails. */
     public Path folder() {
         return settings.directory();
     }
 
-    /** What every node says the members are, one line per node. */
+    /** Queries each node for its view of the membership and returns the views as text, one line per node. */
     public String beliefs() {
         return diagnostics.describeViews();
     }
 
-    /** Throws an {@link AssertionError} that says how a node has ended, if one has but by this test. */
+    /** Throws an {@link AssertionError} with the exit code and log tail if a node's JVM has exited unexpectedly. */
     void requireNoUnexpectedExit() {
         diagnostics.requireNoUnexpectedExit();
     }
@@ -388,7 +432,10 @@ public final class Cluster implements AutoCloseable {
         recorder.events().wakeWaiters();
     }
 
-    /** Kills every node; then ends the network and all else that was set up for the test. */
+    /**
+     * Kills all nodes, then releases the network and the other resources of the test. The kit calls this after each
+     * test.
+     */
     @Override
     public void close() {
         nodeFaults.close();

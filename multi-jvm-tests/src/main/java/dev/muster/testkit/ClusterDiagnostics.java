@@ -5,10 +5,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** How a cluster stands, as its waits and messages need to know: what the nodes believe, what is broken, how the machine does. */
+/**
+ * Gives waits and failure reports access to the state of a cluster: each node's view, the active faults and host
+ * stalls.
+ */
 record ClusterDiagnostics(List<ClusterNode> nodes, ClusterResources resources, ClusterFaults faults)
         implements ConditionWaiter.WaitContext {
-    /** How long a node may take to say what it believes. */
+    /** The timeout for querying a node for diagnostics. */
     static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
 
     @Override
@@ -40,7 +43,7 @@ record ClusterDiagnostics(List<ClusterNode> nodes, ClusterResources resources, C
         return describeViews() + "\n" + faults.describe() + stalls;
     }
 
-    /** What nodes say the members are, one line per node. */
+    /** Queries each node for its view of the membership and returns one line per node. */
     String describeViews() {
         return nodes.stream().map(ClusterDiagnostics::describeView).collect(Collectors.joining("\n"));
     }

@@ -2,7 +2,10 @@ package dev.muster.testkit;
 
 import dev.muster.testkit.limits.FillableDisk;
 
-/** The disk to which all nodes of a cluster write their journal; a small one of its own. Thread safe. */
+/**
+ * A small dedicated file system that holds the journal of all nodes and can be filled to simulate a full disk. Obtain
+ * it from {@link Cluster#disk}. This class is thread safe.
+ */
 public final class ClusterDisk {
     private final FillableDisk disk;
     private final TestRecorder recorder;
@@ -12,13 +15,13 @@ public final class ClusterDisk {
         this.recorder = recorder;
     }
 
-    /** Leaves no room on it: every write that needs more of it fails with "no space left on device". */
+    /** Fills the disk, so that every write that needs more space fails with "no space left on device". */
     public void fill() {
         recorder.recordAction("the disk is full");
         disk.fill();
     }
 
-    /** Takes back what {@link #fill} wrote. */
+    /** Frees the space that {@link #fill} used. */
     public void free() {
         recorder.recordAction("the disk has free space again");
         disk.free();

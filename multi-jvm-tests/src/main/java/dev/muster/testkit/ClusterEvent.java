@@ -4,20 +4,20 @@ import java.io.Serializable;
 import java.util.Optional;
 
 /**
- * Something that happened in a node and that the node told the test by itself: {@link MemberChanged},
- * {@link NodeTerminated}, or what the code in it pushed by {@link Probe}.
+ * An event that a node pushed to the test: a {@link MemberChanged}, a {@link NodeTerminated}, or a value passed to
+ * {@link Probe#push}.
  *
- * @param node the node's name
- * @param nanos when it happened; compare it with {@link System#nanoTime}, by subtraction
- * @param value what happened
+ * @param node the name of the node that pushed the event
+ * @param nanos the {@link System#nanoTime} of the push; compare it with other readings by subtraction
+ * @param value the pushed value
  */
 public record ClusterEvent(String node, long nanos, Serializable value) {
-    /** Whether it is of that type. */
+    /** Returns whether the value is an instance of {@code type}. */
     public boolean is(Class<?> type) {
         return type.isInstance(value);
     }
 
-    /** What happened, if it is of that type. */
+    /** Returns the value if it is an instance of {@code type}, or else an empty optional. */
     public <T> Optional<T> as(Class<T> type) {
         return type.isInstance(value) ? Optional.of(type.cast(value)) : Optional.empty();
     }

@@ -15,8 +15,9 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 
 /**
- * Starts a cluster for a test method that asks for one, reports when the method fails, ends it, and aborts what ran on a
- * machine that stood still.
+ * The JUnit extension behind {@link ClusterTest}. It starts a cluster for each test method that has a {@link Cluster}
+ * parameter, writes a report if the test fails, shuts the cluster down, and invalidates runs during which the host
+ * stalled.
  */
 final class ClusterExtension
         implements ParameterResolver, BeforeEachCallback, AfterEachCallback, InvocationInterceptor {
@@ -30,7 +31,10 @@ final class ClusterExtension
                 .getOrComputeIfAbsent(TestRun.class, key -> new TestRun(TestRunSpec.of(context)), TestRun.class);
     }
 
-    /** Before the parameters are resolved, so that a network that is not there skips the test instead of failing it. */
+    /**
+     * Starts the cluster before parameters are resolved, so that an unavailable network skips the test instead of
+     * failing it.
+     */
     @Override
     public void beforeEach(ExtensionContext context) throws Exception {
         if (Arrays.asList(context.getRequiredTestMethod().getParameterTypes()).contains(Cluster.class)) {
@@ -97,7 +101,7 @@ final class ClusterExtension
         runTestWithStallGuard(invocation, context);
     }
 
-    /** Of a dynamic test JUnit tells nobody but here that it has failed. */
+    /** Records the failure of a dynamic test, which JUnit reports to no other callback. */
     @Override
     public void interceptDynamicTest(
             Invocation<Void> invocation, DynamicTestInvocationContext test, ExtensionContext context) throws Throwable {
@@ -131,7 +135,10 @@ final class ClusterExtension
                 context);
     }
 
-    /** Here no timeout of JUnit applies any more, which would end the search for a small plan. */
+    /**
+     * Finishes the run and shrinks a failing plan. Shrinking happens here because JUnit's timeouts, which would
+     * interrupt it, no longer apply.
+     */
     @Override
     public void afterEach(ExtensionContext context) {
         ExtensionContext.Store store = context.getStore(NAMESPACE);

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.opentest4j.TestAbortedException;
 
-/** The faults that are on in one cluster, of its links and its nodes. Thread safe. */
+/** Tracks the active network and node faults of one cluster, and applies the network faults. Thread safe. */
 final class ClusterFaults {
     private final DeclaredFaults declared;
     private final @Nullable FaultyNetwork network;
@@ -26,9 +26,9 @@ final class ClusterFaults {
     private Runnable nodeFaultListener = () -> {};
 
     /**
-     * None at first.
+     * Creates a tracker without active faults.
      *
-     * @param nodeNames those of all nodes that have a place in the network
+     * @param nodeNames supplies the names of all nodes attached to the network
      */
     ClusterFaults(
             DeclaredFaults declared,
@@ -43,7 +43,10 @@ final class ClusterFaults {
         this.random = new SplittableRandom(seed);
     }
 
-    /** Who carries out faults of nodes: called after each begin and end of one. Call it before the first. */
+    /**
+     * Sets the listener that applies node faults; it runs whenever one begins or ends. Call this before starting any
+     * fault.
+     */
     void setNodeFaultListener(Runnable listener) {
         nodeFaultListener = listener;
     }
@@ -52,7 +55,7 @@ final class ClusterFaults {
         return nodeNames.get();
     }
 
-    /** Begins a fault that lasts; one on links is in force when this returns. */
+    /** Starts a lasting fault. A network fault is in effect when this method returns. */
     FaultInForce begin(Effect effect) {
         FaultInForce startedFault;
         synchronized (this) {
@@ -82,7 +85,7 @@ final class ClusterFaults {
         notifyIfNodeFault(handle.effect());
     }
 
-    /** Breaks connections, now. */
+    /** Resets the TCP connections on the affected links. */
     synchronized void reset(Effect.Reset effect) {
         requireUsable(effect);
         recorder.recordAction(effect.toString());
@@ -97,11 +100,12 @@ final class ClusterFaults {
         try {
             network.reset(pair.from(), pair.to());
         } catch (UnsupportedOperationException unsupported) {
-            throw new TestAbortedException(unsupported.getMessage(), unsupported); // it shows only when it is tried
+            // Missing kernel support is only detected by trying.
+            throw new TestAbortedException(unsupported.getMessage(), unsupported);
         }
     }
 
-    /** Sets on the network what has changed; call it when nodes have come, too. */
+    /** Applies changed link states to the network. This must also be called after nodes are added. */
     synchronized void applyToNetwork() {
         if (network != null) {
             active.changes(nodeNames()).forEach(network::set);
@@ -130,27 +134,26 @@ final class ClusterFaults {
     }
 
     /**
-     * Makes sure that all of the plan can be done.
+     * Checks that every fault in the plan can be executed.
      *
-     * @throws IllegalArgumentException if it names a node that does not exist
-     * @throws IllegalStateException if it holds a kind of fault that is not declared
+     * @throws IllegalArgumentException if the plan names an unknown node
+     * @throws IllegalStateException if the plan contains an undeclared kind of fault
      */
     void requireUsable(FaultPlan plan) {
         plan.requireNames(nodeNames());
         plan.faults().forEach(fault -> declared.requireDeclared(fault.effect().kind()));
     }
 
-    /** Those that are on, in the order in which they began. */
+    /** Returns the active faults in the order in which they began. */
     synchronized List<FaultInForce> activeHandles() {
         return List.copyOf(activeHandles);
     }
 
-    /** What {@code query} finds in the faults that are on. */
+    /** Applies {@code query} to the active faults while holding the lock. */
     synchronized <T> T queryActiveFaults(java.util.function.Function<ActiveFaults, T> query) {
         return query.apply(active);
     }
 
-    /** For messages. */
     synchronized String describe() {
         return active.effects().isEmpty() ? "no active faults" : "active faults: " + active.effects();
     }

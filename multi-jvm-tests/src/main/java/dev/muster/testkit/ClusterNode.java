@@ -17,7 +17,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** One node of a {@link Cluster}: a JVM of its own, which keeps its name and address when it is restarted. Thread safe. */
+/**
+ * One node of a {@link Cluster}, running in its own JVM. It keeps its name, address and data across restarts. Use it to
+ * run code on the node and to inject process faults:
+ *
+ * <pre>{@code
+ * ClusterNode n1 = cluster.node("n1");
+ * n1.run(node -> node.counters().get("visits").increment());
+ * n1.kill();
+ * n1.restart();
+ * }</pre>
+ *
+ * <p>This class is thread safe.
+ */
 public final class ClusterNode {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(90);
 
@@ -25,7 +37,7 @@ public final class ClusterNode {
     private final String name;
     private final String address;
     private volatile JvmProcess<Node> process;
-    /** Whether its present JVM has been told to end, or was expected to. */
+    /** Whether the test has stopped or killed the current JVM, or is waiting for it to exit. */
     private volatile boolean isExitExpected;
 
     ClusterNode(Cluster cluster, String name, String address, JvmProcess<Node> process) {
@@ -50,7 +62,7 @@ public final class ClusterNode {
         cluster.recorder().recordNodeExit(name, nanos);
     }
 
-    /** How its JVM ended, if this test neither ended it nor waited for that. */
+    /** Returns the exit code and log tail if the JVM has exited unexpectedly. */
     Optional<String> describeUnexpectedExit() {
         return isExitExpected || !process.hasEnded()
                 ? Optional.empty()
@@ -58,50 +70,54 @@ public final class ClusterNode {
                         + "; its log ends:\n" + LogTail.readLastLines(log(), JvmProcess.TAIL_LINES));
     }
 
-    /** From now on the end of its JVM is no failure. */
+    /** Prevents the exit of the current JVM from failing the test. */
     void expectExit() {
         isExitExpected = true;
     }
 
-    /** {@code n1}, {@code n2}, ... in the order of their first start. */
+    /**
+     * Returns the node's name: {@code n1}, {@code n2} and so on, in the order in which the nodes were first started.
+     */
     public String name() {
         return name;
     }
 
-    /** Where the other nodes reach it, as {@code host:port}. */
+    /** Returns the address at which other nodes reach this node, as {@code host:port}. */
     public String address() {
         return address;
     }
 
-    /** The process id of its present or last JVM. */
+    /** Returns the process id of the node's current or most recent JVM. */
     public long pid() {
         return process.pid();
     }
 
-    /** Whether its JVM runs. */
+    /** Returns whether the node's JVM is running. A paused JVM counts as running. */
     public boolean isAlive() {
         return process.isAlive();
     }
 
-    /** The file with its output, of all its runs. */
+    /** Returns the log file, which contains the output of all JVMs that have run this node. */
     public Path log() {
         return process.log();
     }
 
     /**
-     * Runs {@code call} in this node's JVM and returns the result; waits at most 90 seconds.
+     * Runs {@code call} in this node's JVM and returns its result, waiting at most 90 seconds. The call runs on its own
+     * thread there and may block.
      *
-     * @throws RefusedCallException if the lambda captures what cannot be serialized, such as a field of the test
-     * @throws RemoteCallException if the call threw, or returned what cannot be serialized
-     * @throws ProcessGoneException if the JVM is not running, or ended during the call
-     * @throws ProcessPausedException if the node is paused; a call under way when the pause begins goes on after it
-     * @throws CallTimeoutException if the call took longer
+     * @throws RefusedCallException if the lambda captures a value that is not serializable, such as the test instance
+     * @throws RemoteCallException if the call threw or returned a value that is not serializable
+     * @throws ProcessGoneException if the JVM is not running or exits during the call
+     * @throws ProcessPausedException if the node is paused; a call that is in progress when a pause begins continues
+     *     after it
+     * @throws CallTimeoutException if the call times out; it may still be running
      */
     public <R> R call(RemoteCall<Node, R> call) {
         return call(call, CALL_TIMEOUT);
     }
 
-    /** As {@link #call(RemoteCall)}, with its own timeout. */
+    /** Like {@link #call(RemoteCall)}, with the given timeout. */
     public <R> R call(RemoteCall<Node, R> call, Duration timeout) {
         try {
             return process.call(call, timeout);
@@ -110,7 +126,7 @@ public final class ClusterNode {
         }
     }
 
-    /** As {@link #call(RemoteCall)}, without a result. */
+    /** Like {@link #call(RemoteCall)}, for an action without a result. */
     public void run(RemoteAction<Node> action) {
         call(node -> {
             action.run(node);
@@ -119,11 +135,11 @@ public final class ClusterNode {
     }
 
     /**
-     * An object that lives in this node's JVM, by an interface of it: each call of a method runs there and returns its
-     * result. It lives as long as the JVM.
+     * Creates an object in this node's JVM and returns a proxy for it. Each method call on the proxy runs on the node,
+     * with the timeout and exceptions of {@link #call(RemoteCall)}. The object lives until that JVM exits.
      *
-     * @param type an interface whose methods take and return what can be serialized
-     * @param factory makes the object, in the node's JVM
+     * @param type an interface whose parameters and results are serializable
+     * @param factory creates the object in the node's JVM
      */
     public <I> I remote(Class<I> type, RemoteCall<Node, ? extends I> factory) {
         try {
@@ -133,7 +149,10 @@ public final class ClusterNode {
         }
     }
 
-    /** The cluster as this node sees it now, one line per member: address, status, and whether it is reachable. Asks it. */
+    /**
+     * Queries the node for its current view of the membership. Returns one line per member, with its address, status
+     * and reachability.
+     */
     public List<String> members() {
         return members(CALL_TIMEOUT);
     }
@@ -142,17 +161,28 @@ public final class ClusterNode {
         return call(node -> View.of(node.membership()).lines(), timeout);
     }
 
-    /** The newest view that its present JVM has pushed; empty before the first, soon after its start. Does not ask it. */
+    /**
+     * Returns the latest view that the current JVM has pushed, without calling the node. The result is empty until the
+     * first push, shortly after startup.
+     */
     public Optional<View> view() {
         return events().latestView(name);
     }
 
-    /** Whether its present JVM runs but is no member any more, as that of a downed node. Does not ask it. */
+    /**
+     * Returns whether the node in the current JVM has been removed from the cluster, for example after being downed.
+     * The JVM may still be running. This method does not call the node.
+     */
     public boolean isTerminated() {
         return events().isTerminated(name);
     }
 
-    /** Waits until it has pushed a view as {@code predicate}. */
+    /**
+     * Waits until the latest {@link #view} of this node matches {@code predicate}.
+     *
+     * @param description describes the expected view in the timeline and the failure message
+     * @throws AssertionError if the wait times out
+     */
     public void awaitView(String description, Duration timeout, Predicate<View> predicate) {
         cluster.await(
                 name + ": " + description,
@@ -160,13 +190,18 @@ public final class ClusterNode {
                 () -> view().filter(predicate).isPresent());
     }
 
-    /** The first event as {@code predicate} that it has pushed or pushes within that time. */
+    /** Like {@link Cluster#awaitEvent}, but considers only events that this node pushed. */
     public ClusterEvent awaitEvent(String description, Duration timeout, Predicate<ClusterEvent> predicate) {
         return cluster.awaitEvent(
                 name + ": " + description, timeout, event -> event.node().equals(name) && predicate.test(event));
     }
 
-    /** Waits until its present JVM is no member any more, as that of a downed node: {@link NodeTerminated}. */
+    /**
+     * Waits until the node has been removed from the cluster, for example after being downed. See
+     * {@link NodeTerminated}.
+     *
+     * @throws AssertionError if the wait times out
+     */
     public void awaitTerminated(Duration timeout) {
         cluster.await(name + " terminates", timeout, this::isTerminated);
     }
@@ -175,7 +210,7 @@ public final class ClusterNode {
         return cluster.recorder().events();
     }
 
-    /** Kills the JVM at once, as {@code kill -9} does, and waits until the process is gone. */
+    /** Kills the JVM immediately, like {@code kill -9}, and waits until the process has exited. */
     public void kill() {
         cluster.recorder().recordAction("kill " + name);
         boolean wasAlive = isAlive();
@@ -188,10 +223,10 @@ public final class ClusterNode {
     }
 
     /**
-     * Waits until its JVM ends by itself, and returns its exit code. A JVM that ends by itself fails the test, unless this is
-     * called before or after.
+     * Waits until the JVM exits on its own and returns its exit code. A JVM that exits on its own fails the test unless
+     * this method is called, before or after the exit.
      *
-     * @throws AssertionError if it does not within that time
+     * @throws AssertionError if the wait times out
      */
     public int awaitExit(Duration timeout) {
         expectExit();
@@ -200,12 +235,13 @@ public final class ClusterNode {
     }
 
     /**
-     * Holds the node still, as SIGSTOP does: no thread of it runs, while its sockets stay open and the kernel accepts what
-     * is sent to them. This is what a long garbage collection or a suspended virtual machine looks like from outside.
-     * Returns once it stands still. A paused node can be killed; it does not outlive the test.
+     * Pauses the JVM with SIGSTOP and returns once all its threads have stopped. Its sockets stay open and the kernel
+     * keeps accepting data for them, so other nodes see the same thing as during a long garbage collection or a
+     * suspended virtual machine. A paused node can be killed, and does not outlive the test.
      *
      * @throws ProcessGoneException if the JVM is not running
-     * @throws org.opentest4j.TestAbortedException if this system has no {@code /proc} that shows it
+     * @throws org.opentest4j.TestAbortedException if the system has no {@code /proc}, which is needed to confirm the
+     *     pause
      */
     public void pause() {
         cluster.recorder().recordAction("pause " + name);
@@ -218,7 +254,7 @@ public final class ClusterNode {
     }
 
     /**
-     * Lets a paused node go on; returns once it does. Does nothing if it is not paused.
+     * Resumes a paused JVM and returns once it is running again. Does nothing if it is not paused.
      *
      * @throws ProcessGoneException if the JVM is not running
      */
@@ -235,18 +271,18 @@ public final class ClusterNode {
         }
     }
 
-    /** Whether its JVM runs, but is paused: it cannot be called. */
+    /** Returns whether the JVM is alive but paused, in which case it cannot be called. */
     public boolean isPaused() {
         return process.isPaused();
     }
 
     /**
-     * Lets the node's JVM have at most this share of one processor's time, in every 100 ms, by a control group: a node that
-     * is slow but runs. A later call replaces an earlier one; a restart ends the limit.
+     * Limits the JVM's CPU time with a control group, to simulate a slow node. The quota is enforced in periods of 100
+     * ms. A later call replaces the limit, and a restart removes it.
      *
-     * @param share 0.01 to 64; 0.1 is a tenth of one processor, 2 is two processors
+     * @param share the number of processors, from 0.01 to 64; 0.1 is a tenth of one processor
      * @throws ProcessGoneException if the JVM is not running
-     * @throws org.opentest4j.TestAbortedException if this machine lets no test set such a limit: JUnit skips the test and
+     * @throws org.opentest4j.TestAbortedException if this machine does not allow CPU limits; JUnit skips the test and
      *     shows the reason
      */
     public void cpuQuota(double share) {
@@ -254,32 +290,34 @@ public final class ClusterNode {
         process.limitCpu(share);
     }
 
-    /** Takes the limit of {@link #cpuQuota} back, if there is one. */
+    /** Removes the limit set by {@link #cpuQuota}, if any. */
     public void unlimited() {
         cluster.recorder().recordAction("remove the CPU limit of " + name);
         process.removeCpuLimit();
     }
 
     /**
-     * Its wall clock.
+     * Returns the wall clock of the node's current JVM, which the test can move.
      *
-     * @throws IllegalStateException if {@link ClusterTest#faults} lacks {@code FaultKind.CLOCK}
+     * @throws IllegalStateException if {@link ClusterTest#faults} does not include {@code FaultKind.CLOCK}
      */
     public NodeClock clock() {
         cluster.requireDeclared(FaultKind.CLOCK);
         return new NodeClock(name, process.clock(), cluster.recorder());
     }
 
-    /** The processor time of its present JVM so far; zero when that has ended, or the system does not tell. */
+    /**
+     * Returns the CPU time that the current JVM has used, or zero if it has exited or the system does not report it.
+     */
     public Duration cpuTime() {
         return process.cpuTime();
     }
 
     /**
-     * Lets the node leave the cluster and its JVM end.
+     * Makes the node leave the cluster gracefully and waits until its JVM has exited.
      *
-     * @throws ProcessPausedException if the node is paused; it has not been asked then
-     * @throws CallTimeoutException if that takes longer than 40 seconds; the JVM has been killed then
+     * @throws ProcessPausedException if the node is paused; no stop request has been sent
+     * @throws CallTimeoutException if stopping takes longer than 40 seconds; the JVM has been killed
      */
     public void stop() {
         cluster.recorder().recordAction("stop " + name);
@@ -297,9 +335,9 @@ public final class ClusterNode {
     }
 
     /**
-     * Starts a new JVM for this node, of the same release, at the same address and with the same data; returns once it is up.
+     * Starts a new JVM for this node with the same release, address and data, and returns once the node is up.
      *
-     * @throws IllegalStateException if it still runs
+     * @throws IllegalStateException if the previous JVM is still running
      */
     public void restart() {
         requireNotRunning();
@@ -310,7 +348,7 @@ public final class ClusterNode {
         }));
     }
 
-    /** As {@link #restart()}, with another release, which it keeps in later restarts. */
+    /** Like {@link #restart()}, but switches to the given release. Later restarts keep that release. */
     public void restart(Release release) {
         requireNotRunning();
         cluster.launcher().setRelease(name, release);

@@ -11,8 +11,9 @@ import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * In place of {@code @Test}: runs a test method of a {@link ClusterTest} several times, each time with a fresh cluster and a
- * random {@link FaultPlan}, both of which it may have as parameters. The method decides when the plan begins:
+ * Runs a test method of a {@link ClusterTest} several times, each time with a new cluster and a random
+ * {@link FaultPlan}. Use it instead of {@code @Test}. The method receives the cluster and the plan as parameters and
+ * decides when to start the plan:
  *
  * <pre>{@code
  * @ClusterProperty(runs = 5, duration = "20s", faults = {FaultKind.CRASH, FaultKind.PARTITION})
@@ -25,11 +26,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * }
  * }</pre>
  *
- * <p>When a run fails, the method runs again with ever smaller plans, each time on a fresh cluster but in the same instance of
- * the test class and without its {@code @BeforeEach} and {@code @AfterEach} methods, to find a small plan that fails, too. The seed, that plan and
- * the command that runs it are printed and kept in the test's folder.
+ * <p>When a run fails, the kit shrinks the plan by running the method again with smaller plans. Each attempt gets a new
+ * cluster, but reuses the test instance and skips its {@code @BeforeEach} and {@code @AfterEach} methods. The seed, the
+ * smallest failing plan and the command that reproduces it are printed and saved in the test's directory.
  *
- * <p>{@code -Dcluster.seed=} makes it one run with that seed, {@code -Dcluster.plan=} one run with the plan in that file.
+ * <p>With {@code -Dcluster.seed=} the method runs once with that seed, and with {@code -Dcluster.plan=} it runs once
+ * with the plan in that file.
  */
 @Documented
 @Target(ElementType.METHOD)
@@ -37,18 +39,26 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestTemplate
 @ExtendWith({ClusterExtension.class, ClusterPropertyInvocations.class})
 public @interface ClusterProperty {
-    /** How many runs, 1 to 10,000. Default 5. */
+    /** The number of runs, from 1 to 10,000. The default is 5. */
     int runs() default 5;
 
-    /** When the last fault of a plan has ended, after its begin: a number with ms, s, m or h. Default 20 s. */
+    /**
+     * The time by which all faults of a plan have ended, as a number followed by {@code ms}, {@code s}, {@code m} or
+     * {@code h}. The default is 20 seconds.
+     */
     String duration() default "20s";
 
-    /** The kinds of faults that plans draw from; they count as declared. At least one. */
+    /**
+     * The kinds of fault from which plans are generated; at least one is required. They need not be repeated in
+     * {@link ClusterTest#faults}.
+     */
     FaultKind[] faults();
 
-    /** How many runs at most to make the plan of a failure smaller, 0 or more. Default 10. */
+    /**
+     * The maximum number of additional runs used to shrink a failing plan. The default is 10, and 0 disables shrinking.
+     */
     int shrinkTries() default 10;
 
-    /** For how many seconds at most such runs are begun, 0 or more. Default 180. */
+    /** The number of seconds after which no further shrinking run is started, 0 or more. The default is 180. */
     int shrinkSeconds() default 180;
 }

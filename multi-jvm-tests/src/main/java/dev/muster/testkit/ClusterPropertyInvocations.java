@@ -7,7 +7,7 @@ import org.junit.jupiter.api.extension.TestTemplateInvocationContext;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** The runs of a method with {@link ClusterProperty}. */
+/** Provides the JUnit invocations of a method annotated with {@link ClusterProperty}. */
 final class ClusterPropertyInvocations implements TestTemplateInvocationContextProvider {
     private static final int MAX_RUNS = 10_000;
 
@@ -38,7 +38,6 @@ final class ClusterPropertyInvocations implements TestTemplateInvocationContextP
         return runs;
     }
 
-    /** A run that JUnit shows under this name. */
     static TestTemplateInvocationContext namedInvocation(String name) {
         return new TestTemplateInvocationContext() {
             @Override

@@ -15,7 +15,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.opentest4j.TestAbortedException;
 
-/** Looks for a small plan with which a {@link ClusterProperty} still fails, by running the method again. */
+/** Shrinks the fault plan of a failed {@link ClusterProperty} by running the test method again with smaller plans. */
 final class ClusterPropertyShrinker {
     private final TestRun run;
     private final ClusterProperty property;
@@ -43,13 +43,13 @@ final class ClusterPropertyShrinker {
                 run, property, invocation.getExecutable(), instance, invocation.getArguments());
     }
 
-    /** Looks for the plan and reports it; to be called when the run that failed has ended. */
+    /** Searches for a smaller failing plan and reports it. Call this after the failed run has finished. */
     void shrink() {
         FaultPlan original = run.plan();
         FaultPlan smallest = original;
         beginNanos = System.nanoTime();
         if (property.shrinkTries() > 0 && !original.faults().isEmpty()) {
-            // that the first plan fails is known, and is not tried again
+            // The original plan is known to fail, so it is not run again.
             smallest = Shrinking.of(
                             original, plan -> plan.equals(original) || failsWith(plan), property.shrinkTries() + 1)
                     .plan();
@@ -76,7 +76,7 @@ final class ClusterPropertyShrinker {
             return Optional.empty();
         } catch (TestAbortedException | StartException inconclusive) {
             return Optional.empty();
-        } catch (Throwable failure) { // whatever the test body threw
+        } catch (Throwable failure) { // The test body may throw anything.
             return Optional.of(failure);
         } finally {
             attempt.finish();

@@ -6,10 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Brings all nodes of a cluster up again after faults. */
+/** Brings all nodes of a cluster back up after faults. */
 final class ClusterRecovery {
     private static final int MAX_ATTEMPTS = 8;
-    /** Long enough for decisions that were under way at the heal to be carried out. */
+    /** Long enough for downing decisions that were in progress when the faults healed to take effect. */
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(25);
 
     private final Cluster cluster;
@@ -33,7 +33,10 @@ final class ClusterRecovery {
         throw new AssertionError("Not all nodes are up after " + MAX_ATTEMPTS + " attempts", lastFailure);
     }
 
-    /** At the same time, since nodes that were all downed may form a cluster only together. */
+    /**
+     * Restarts the nodes concurrently, because after all of them were downed a single node may be unable to form a
+     * cluster.
+     */
     private void restartStoppedNodes() {
         cluster.living().stream().filter(ClusterNode::isTerminated).forEach(ClusterNode::kill);
         List<ClusterNode> stopped = new ArrayList<>(cluster.nodes());

@@ -13,7 +13,7 @@ import java.nio.file.Files;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What a cluster is made of and must be taken down again; its owner is the cluster. */
+/** The resources of a test cluster that must be released after the test. The {@link Cluster} owns them. */
 record ClusterResources(
         ClusterSettings settings,
         TestRecorder recorder,
@@ -22,12 +22,15 @@ record ClusterResources(
         @Nullable FaultyNetwork network,
         @Nullable FillableDisk disk)
         implements AutoCloseable {
-    /** Sets all up, with an empty folder; takes {@code network} over, also if it fails. */
+    /**
+     * Creates the resources in an emptied test directory. Takes ownership of {@code network}, even if this method
+     * fails.
+     */
     static ClusterResources open(ClusterSettings settings, History history, @Nullable FaultyNetwork network)
             throws IOException {
         FillableDisk disk = null;
         try {
-            settings.release().overlay(); // now, since a compiler at work looks like a machine that stands still
+            settings.release().overlay(); // Compile now, because compiling later would be detected as a stall.
             TestDirectories.recreate(settings.directory());
             Files.createDirectories(settings.dataDirectory());
             if (settings.faults().contains(FaultKind.DISK_FULL)) {
@@ -45,12 +48,12 @@ record ClusterResources(
         }
     }
 
-    /** The longest stall of the machine since the test began that the kit did not cause. */
+    /** Returns the longest stall since the test began that the kit did not cause. */
     Optional<Stall> longestStall() {
         return conductor.stallMonitor().longestStallSince(recorder.beginNanos());
     }
 
-    /** Kills every process, then takes the network and the disk away, each also if that before it fails. */
+    /** Kills all processes, then closes the network and the disk. Each step runs even if an earlier one fails. */
     @Override
     public void close() {
         try {
@@ -65,7 +68,7 @@ record ClusterResources(
     private static void closeNetworkAndDisk(@Nullable FaultyNetwork network, @Nullable FillableDisk disk) {
         try (network;
                 disk) {
-            // closing is all
+            // The try-with-resources statement closes both.
         }
     }
 }

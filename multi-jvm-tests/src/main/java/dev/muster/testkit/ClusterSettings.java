@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * What a cluster is started with: the content of {@link ClusterTest}, and what is particular to one test.
+ * The settings of one test cluster: the values of {@link ClusterTest} plus those specific to one run.
  *
- * @param release with which nodes start, unless the test names another
- * @param title what the test is called in messages
- * @param faults what the test declares
- * @param seed of all chance in the test
- * @param directory for logs and data
+ * @param release the release that nodes run unless the test chooses another
+ * @param title the test's name in messages
+ * @param faults the kinds of fault that the test declares
+ * @param seed the seed of all random choices in the test
+ * @param directory the directory for logs and data
  */
 record ClusterSettings(
         int nodes,
@@ -53,7 +53,7 @@ record ClusterSettings(
                 directory);
     }
 
-    /** The same for another run of the test, with {@code suffix} behind its title and its folder's name. */
+    /** Returns a copy for another run of the test, with {@code suffix} appended to the title and the directory name. */
     ClusterSettings withSuffix(String suffix) {
         return new ClusterSettings(
                 nodes,
@@ -68,12 +68,11 @@ record ClusterSettings(
                 directory.resolveSibling(directory.getFileName() + suffix));
     }
 
-    /** The names of the nodes that start before the test. */
     List<String> initialNodeNames() {
         return IntStream.rangeClosed(1, nodes).mapToObj(i -> "n" + i).toList();
     }
 
-    /** Where all nodes write: one journal for all, so that any node can take over any entity. */
+    /** Returns the directory of the journal, which all nodes share so that any node can take over any entity. */
     Path dataDirectory() {
         return directory.resolve("data");
     }

@@ -12,34 +12,35 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Gives each test method of a class, or one method, its own cluster of real JVMs, as a parameter of type {@link Cluster}.
+ * Gives each test method its own cluster of real JVMs, as a parameter of type {@link Cluster}. Annotate a class or a
+ * single method:
  *
  * <pre>{@code
- * @ClusterTest(nodes = 3, entities = Counter.class, faults = FaultKind.PARTITION)
+ * @ClusterTest(nodes = 3, entities = Counter.class)
  * class CounterSurvivesIT {
  *     @Test
- *     void a_killed_owner_is_replaced(Cluster cluster) {
+ *     void recovers_the_count_after_its_owner_is_killed(Cluster cluster) {
  *         cluster.awaitAllUp();
- *         ClusterNode owner = cluster.ownerOf(Counter.class, "visits");
- *         owner.kill();
+ *         cluster.node("n1").run(node -> node.entity(Counter.class, "visits").await(new Counter.Add(1)));
+ *         cluster.ownerOf(Counter.class, "visits").kill();
  *         ...
  *     }
  * }
  * }</pre>
  *
- * <p>The test body runs in the JVM of the test, which is never a member. Nodes run with the class path of the test, and log
- * to {@code target/cluster/<class>.<method>/<node>.log}; when a test fails, the ends of these are printed, and that folder
- * holds reports. All nodes end with the test, even when the test's JVM is killed. A test may also ask for a
- * {@link dev.muster.testkit.history.History} of its own.
+ * <p>The test method runs in the test's own JVM, which is never a cluster member. Nodes use the test's class path and
+ * log to {@code target/cluster/<class>.<method>/<node>.log}. When a test fails, the kit prints the tail of each log and
+ * writes reports to that directory. All nodes exit with the test, even if the test's JVM is killed. A test method can
+ * also declare a {@link dev.muster.testkit.history.History} parameter.
  *
- * <p>Without {@link #faults}, nodes run on plain loopback addresses. With them, they run on the most faithful network that
- * this machine has and that can do all of them; a machine that has none skips the test and says why. One line on standard
- * output tells which it is. {@code -Dcluster.network=} with {@code namespaces}, {@code nftables}, {@code proxy} or
- * {@code filter} asks for one.
+ * <p>Without network {@link #faults}, nodes use plain loopback addresses. Otherwise the kit selects the most realistic
+ * network mode that is available and supports all declared faults, and prints its choice to standard output. If there
+ * is none, the test is skipped with the reason. To request a mode, set {@code -Dcluster.network=} to
+ * {@code namespaces}, {@code nftables}, {@code proxy} or {@code filter}.
  *
- * <p>If this machine, or one of the JVMs, stood still for {@code -Dcluster.stall-bound=} (2 s unless said) without being
- * told to, the test is aborted: whether it passed or failed says nothing. With {@code -Dcluster.on-stall=fail} it fails
- * instead, so that a build cannot pass without having completed it.
+ * <p>If the host or one of the JVMs stalls unexpectedly for {@code -Dcluster.stall-bound=} (2 seconds by default), the
+ * result is unreliable and the test is aborted. With {@code -Dcluster.on-stall=fail} it fails instead, so that a build
+ * cannot pass without completing it.
  */
 @Documented
 @Inherited
@@ -47,33 +48,42 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(ClusterExtension.class)
 public @interface ClusterTest {
-    /** How many nodes are started before the test: 1 to 16, named {@code n1}, {@code n2}, ... Default 3. */
+    /**
+     * The number of nodes started before the test, from 1 to 16. They are named {@code n1}, {@code n2} and so on. The
+     * default is 3.
+     */
     int nodes() default 3;
 
-    /** How the nodes find each other at the start. Default: the first forms the cluster, the others join it. */
+    /** How the initial nodes form the cluster. By default, the first node forms it and the others join. */
     Formation formation() default Formation.FIRST_ALONE;
 
-    /** The entity types that every node serves; each needs a constructor without arguments. Default none. */
+    /**
+     * The entity types that every node hosts; none by default. Each needs a no-argument constructor. Register other
+     * types in a {@link NodeSetup}.
+     */
     Class<? extends Entity<?>>[] entities() default {};
 
     /**
-     * Where the classes of the release are with which nodes start, in the form of {@link Release#of}, if that is another
-     * one than the test was built with. Default the test's own.
+     * The paths of the release that nodes initially run, as accepted by {@link Release#of}. By default, nodes run the
+     * code that the test was built with.
      */
     String[] release() default {};
 
-    /** What is set on each node besides. Default nothing. */
+    /** Applies additional settings to each node before it starts. The default changes nothing. */
     Class<? extends NodeSetup> setup() default NodeSetup.Plain.class;
 
-    /** JVM flags of the nodes, after the kit's own, so that they win. Default none. */
+    /**
+     * Additional JVM options for the nodes; none by default. They follow the kit's own options and therefore override
+     * them.
+     */
     String[] jvmFlags() default {};
 
     /**
-     * The kinds of fault that the test uses, but for crash, restart, pause and slowness of nodes, which are always there.
-     * Default none.
+     * The kinds of fault that the test injects; none by default. Crashes, restarts, pauses and CPU limits need no
+     * declaration.
      */
     FaultKind[] faults() default {};
 
-    /** The networks on which the test may run. Default any. */
+    /** The network modes in which the test may run. By default, any mode is allowed. */
     NetworkMode[] network() default {};
 }

@@ -12,11 +12,11 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Two nodes that form a cluster in one JVM, count and host an entity, to learn once which classes every node loads: one node
- * alone would load none of those that connect, join and replicate, and without a file of settings for logs none of the six
- * hundred that read it.
+ * The warm-up run that determines which classes go into the class data sharing archive. Two nodes form a cluster in one
+ * JVM, increment a replicated counter and host an entity. A single node would not load the classes that connect, join
+ * and replicate, and without a logging configuration file the 600 or so classes that parse it would be missing too.
  *
- * @param dataDirectory for the data of the nodes; emptied first
+ * @param dataDirectory the nodes' data directory, which is emptied first
  */
 record ClusterWarmup(String dataDirectory) implements TargetFactory<AutoCloseable> {
     static final Path CACHE_DIRECTORY =
@@ -55,7 +55,7 @@ record ClusterWarmup(String dataDirectory) implements TargetFactory<AutoCloseabl
                 .start();
     }
 
-    /** An entity that knows how often it was played. */
+    /** A minimal event-sourced entity that exercises sharding and persistence. */
     static final class WarmupCounter extends EventSourcedEntity<WarmupCounter, Integer, WarmupCounter.Incremented> {
         record Increment() implements Request<WarmupCounter, Integer> {}
 

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Waits for conditions, each with a deadline, and watches conditions, each for a time. A wait looks at its condition
- * whenever a node has pushed something, and every {@link #POLL_INTERVAL_NANOS} besides, for conditions that ask. Thread safe.
+ * Waits for conditions with a timeout, and asserts that conditions hold for a period. A condition is evaluated whenever
+ * a node pushes an event, and also every {@link #POLL_INTERVAL_NANOS} for conditions that query the nodes. Thread safe.
  */
 final class ConditionWaiter {
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -19,31 +19,36 @@ final class ConditionWaiter {
     private final NodeEventLog events;
     private final WaitContext context;
 
-    /** What bears on every wait of a cluster. */
+    /** The state of the cluster and the host that affects every wait. */
     interface WaitContext {
-        /** How long the host stood still since an instant: {@link StallMonitor#totalStallTimeSince}. */
+        /**
+         * Returns the total time for which the host has stalled since {@code nanos}; see
+         * {@link StallMonitor#totalStallTimeSince}.
+         */
         Duration stallTimeSince(long nanos);
 
-        /** Whether deadlines are not to pass, as somebody debugs a node. */
+        /** Returns whether deadlines are suspended because a JVM is being debugged. */
         boolean isDebugged();
 
-        /** Throws an {@link AssertionError} when something has happened after which no wait is worth its time. */
+        /**
+         * Throws an {@link AssertionError} if a node has exited unexpectedly, which makes further waiting pointless.
+         */
         void requireNoUnexpectedExit();
 
-        /** What to tell when a wait fails. */
+        /** Returns the diagnostics to include when a wait fails. */
         String describeState();
     }
 
-    /** Waits of one cluster, which {@code events} wake. */
+    /** Creates a waiter that evaluates conditions again whenever {@code events} changes. */
     ConditionWaiter(NodeEventLog events, WaitContext context) {
         this.events = events;
         this.context = context;
     }
 
     /**
-     * What {@code attempt} found first; an attempt that throws has found nothing yet, be it by an assertion.
+     * Retries {@code attempt} until it returns a value. An exception or failed assertion counts as an empty result.
      *
-     * @throws TestAbortedException if the attempt does
+     * @throws TestAbortedException if the attempt throws it
      */
     <T> T awaitValue(String description, Duration timeout, Supplier<Optional<T>> attempt) {
         Deadline deadline = new Deadline(System.nanoTime(), timeout);
@@ -69,12 +74,12 @@ final class ConditionWaiter {
         }
     }
 
-    /** Waits until {@code condition} holds; one that throws does not hold yet. */
+    /** Waits until {@code condition} holds. A condition that throws counts as not yet true. */
     void awaitCondition(String description, Duration timeout, BooleanSupplier condition) {
         awaitValue(description, timeout, () -> condition.getAsBoolean() ? Optional.of(true) : Optional.empty());
     }
 
-    /** Watches {@code condition} for that time; one that throws does not hold. */
+    /** Asserts that {@code condition} holds throughout the duration. A condition that throws counts as false. */
     void assertHoldsFor(String description, Duration duration, BooleanSupplier condition) {
         long beginNanos = System.nanoTime();
         while (true) {

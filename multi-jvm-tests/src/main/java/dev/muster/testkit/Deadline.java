@@ -4,21 +4,21 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * The end of a wait. It moves by what the host stood still meanwhile: a stalled machine has given the nodes less time than
- * the clock says. Pure.
+ * The deadline of a wait. It is extended by the time for which the host stalled, because the nodes could make no
+ * progress during that time. Reads no clock.
  *
- * @param beginNanos when the wait began
- * @param timeout how long it may last on a host that does not stall
+ * @param beginNanos the time at which the wait began
+ * @param timeout the length of the wait on a host that does not stall
  */
 record Deadline(long beginNanos, Duration timeout) {
     private static final long MIN_REPORTED_STALL_MILLIS = 100;
 
-    /** Whether it is over, given the stall of the host since the beginning. */
+    /** Returns whether the deadline has passed, given the total stall time since the wait began. */
     boolean isExpired(long nowNanos, Duration stall) {
         return nowNanos - beginNanos - stall.toNanos() >= timeout.toNanos();
     }
 
-    /** For messages: {@code 20.0 s}, or {@code 20.0 s and 1.2 s in which the host stood still}. */
+    /** Formats the timeout, such as {@code 20.0 s} or {@code 20.0 s plus 1.2 s in which the host stalled}. */
     String describe(Duration stall) {
         String timeoutText = timeout.toMillis() / 1000.0 + " s";
         return stall.toMillis() < MIN_REPORTED_STALL_MILLIS

@@ -4,17 +4,20 @@ import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Durations as people write them in annotations and on command lines: {@code 20s}, {@code 1.5s}, {@code 300ms}, {@code 2m}. */
+/**
+ * Parses durations in annotations and command-line options, such as {@code 20s}, {@code 1.5s}, {@code 300ms} or
+ * {@code 2m}.
+ */
 final class DurationOptionParser {
     private static final Pattern PATTERN = Pattern.compile("(\\d{1,9}(?:\\.\\d{1,3})?)(ms|s|m|h)");
 
     private DurationOptionParser() {}
 
     /**
-     * The duration.
+     * Parses {@code text}.
      *
-     * @param name what it is for, for the message
-     * @throws IllegalArgumentException if it is none
+     * @param name the option's name, for the error message
+     * @throws IllegalArgumentException if the text is not a duration
      */
     static Duration parse(String name, String text) {
         Matcher matcher = PATTERN.matcher(text.strip());

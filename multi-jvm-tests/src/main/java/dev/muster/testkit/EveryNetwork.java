@@ -9,9 +9,9 @@ import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * In place of {@code @Test}: runs a test method of a {@link ClusterTest} once on each of its networks, which are all unless
- * {@link ClusterTest#network} says less. Those that this machine does not have, or that cannot do the declared faults, are
- * skipped with the reason.
+ * Runs a test method of a {@link ClusterTest} once in each network mode, or in each mode listed in
+ * {@link ClusterTest#network}. Use it instead of {@code @Test}. The test must declare at least one network fault. Modes
+ * that are unavailable on this machine or do not support the declared faults are skipped with the reason.
  */
 @Documented
 @Target(ElementType.METHOD)

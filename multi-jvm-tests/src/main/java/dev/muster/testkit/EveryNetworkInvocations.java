@@ -10,11 +10,14 @@ import org.junit.jupiter.api.extension.TestTemplateInvocationContext;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** The runs of a method with {@link EveryNetwork}: one per mode; the number of a run tells its mode. */
+/**
+ * Provides one JUnit invocation per network mode for a method annotated with {@link EveryNetwork}. The invocation
+ * number identifies the mode.
+ */
 final class EveryNetworkInvocations implements TestTemplateInvocationContextProvider {
     EveryNetworkInvocations() {}
 
-    /** The modes in the order of the runs. */
+    /** Returns the modes in invocation order. */
     static List<NetworkMode> modes(ClusterTest test) {
         return test.network().length == 0 ? List.of(NetworkMode.values()) : List.of(test.network());
     }

@@ -12,8 +12,8 @@ import java.util.concurrent.Callable;
 import org.opentest4j.TestAbortedException;
 
 /**
- * What is kept of a test that failed, as files in its folder, and what is printed of it. A part that cannot be had is
- * replaced by the reason, so that the others are there all the same.
+ * Writes the report files of a failed test to its directory and prints a summary. If one file cannot be produced, the
+ * reason is printed and the other files are still written.
  */
 final class FailureReport {
     private static final int TAIL_LINES = 20;
@@ -31,7 +31,7 @@ final class FailureReport {
         this.directory = spec.settings().directory();
     }
 
-    /** The cluster must still be there. */
+    /** Writes the report. The cluster must still be running. */
     void write(Throwable failure) {
         String views = cluster.beliefs();
         writeFile("beliefs.txt", () -> views + "\n" + cluster.faults().describe() + "\n");
@@ -54,7 +54,10 @@ final class FailureReport {
                 .format(spec.settings().seed(), plan, network.map(used -> NetworkChoice.optionValue(used.mode())));
     }
 
-    /** Where the plan of a property's run is from its beginning on: what ran it may have been that very file. */
+    /**
+     * Returns the file to which a property run saves its plan. It is written when the run starts, because the run may
+     * have been started from that same file.
+     */
     static Path planFile(TestRunSpec spec) {
         return spec.settings().directory().resolve(PLAN_FILE_NAME);
     }

@@ -3,11 +3,14 @@ package dev.muster.testkit;
 import dev.muster.faults.Effect;
 import dev.muster.faults.FaultPlan;
 
-/** A fault that a test has begun and can end. Thread safe. All faults end with the test. */
+/**
+ * A handle to an active fault. End the fault with {@link #heal} or try-with-resources; all faults also end with the
+ * test. This class is thread safe.
+ */
 public final class FaultInForce implements AutoCloseable {
     private final Effect effect;
     private final Runnable healAction;
-    /** Written with the lock and read without: whoever asks may hold a lock that {@link #heal} needs. */
+    /** Written under the lock but read without it, because the reader may hold a lock that {@link #heal} needs. */
     private volatile boolean isInForce = true;
 
     FaultInForce(Effect effect, Runnable healAction) {
@@ -15,12 +18,15 @@ public final class FaultInForce implements AutoCloseable {
         this.healAction = healAction;
     }
 
-    /** What it does. */
+    /** Returns the effect of this fault. */
     public Effect effect() {
         return effect;
     }
 
-    /** Ends it; returns once it is gone. Other faults on the same links stay. Does nothing if it has ended. */
+    /**
+     * Ends this fault and returns once it has been removed. Other faults on the same links remain active. Does nothing
+     * if the fault has already ended.
+     */
     public synchronized void heal() {
         if (isInForce) {
             isInForce = false;
@@ -28,18 +34,18 @@ public final class FaultInForce implements AutoCloseable {
         }
     }
 
-    /** Whether it has begun and not ended. */
+    /** Returns whether this fault is still active. */
     public boolean isInForce() {
         return isInForce;
     }
 
-    /** As {@link #heal}. */
+    /** Same as {@link #heal}. */
     @Override
     public void close() {
         heal();
     }
 
-    /** As in the text of a {@link FaultPlan}, such as {@code partition n1|n2,n3}. */
+    /** Returns the fault in the syntax of a {@link FaultPlan}, such as {@code partition n1|n2,n3}. */
     @Override
     public String toString() {
         return effect.toString();

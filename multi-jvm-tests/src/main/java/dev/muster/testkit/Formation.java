@@ -1,15 +1,16 @@
 package dev.muster.testkit;
 
-/** How the nodes of a {@link ClusterTest} find each other. */
+/** How the nodes of a {@link ClusterTest} form a cluster. */
 public enum Formation {
     /**
-     * The first node starts with itself as its only seed and forms the cluster; the others, and nodes that are restarted,
-     * join through the nodes that run then. The quickest way to a cluster for a test that is about something else.
+     * The first node forms the cluster with itself as the only seed. Other nodes, including restarted ones, join
+     * through the nodes that are running at the time. This is the fastest option for tests that are not about
+     * formation.
      */
     FIRST_ALONE,
     /**
-     * Every node gets the addresses of all initial nodes as its seeds, in one order, at every start of it. The JVMs are
-     * forked first; then all nodes start at the same moment. For tests of formation itself.
+     * Every node uses the addresses of all initial nodes as its seeds, in the same order and on every start. All JVMs
+     * are forked first, and then the nodes start simultaneously. Use this to test formation itself.
      */
     TOGETHER
 }

@@ -1,10 +1,10 @@
 package dev.muster.testkit;
 
-/** A test that is interrupted while it waits, as by a timeout of JUnit. */
+/** Handles the interruption of a waiting test thread, for example by a JUnit timeout. */
 final class Interruptions {
     private Interruptions() {}
 
-    /** What to throw; the thread is interrupted again. */
+    /** Restores the thread's interrupt flag and returns the exception to throw. */
     static IllegalStateException toUnchecked(InterruptedException cause) {
         Thread.currentThread().interrupt();
         return new IllegalStateException("The test was interrupted while waiting", cause);

@@ -15,17 +15,17 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** The networks with faults that the machine has on which the test runs. */
+/** Opens the fault-injecting networks that are available on the machine that runs the test. */
 final class LocalNetworkProvider implements NetworkChoice.NetworkProvider {
     private final long seed;
     private final AtomicReference<@Nullable Cluster> cluster = new AtomicReference<>();
 
-    /** Its networks draw from {@code seed}. */
+    /** Creates a provider whose networks base their random choices on {@code seed}. */
     LocalNetworkProvider(long seed) {
         this.seed = seed;
     }
 
-    /** The cluster that is to live in the network; for the mode in which nodes filter by themselves. */
+    /** Sets the cluster that uses the network. The filter mode needs it in order to call the nodes. */
     void setCluster(Cluster target) {
         cluster.set(target);
     }

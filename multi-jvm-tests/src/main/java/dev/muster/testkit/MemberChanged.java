@@ -6,16 +6,16 @@ import java.io.Serializable;
 import java.util.Locale;
 
 /**
- * What a node saw of one member, and its whole view with that. Nodes push it for every {@link MembershipEvent} that they
- * are told, from their start on.
+ * A membership change that a node observed, together with its complete view. From startup on, each node pushes one of
+ * these for every {@link MembershipEvent} that it receives.
  *
- * @param kind what happened
- * @param address of the member it is about, as {@code host:port}
- * @param run the member's address with the number that tells its runs at that address apart
- * @param view all members, as the node sees them after the change or a later one
+ * @param kind the type of change
+ * @param address the affected member's address, as {@code host:port}
+ * @param run the member's node id: its address plus the uid that distinguishes restarts at that address
+ * @param view the observer's view of all members after this change, possibly including later changes
  */
 public record MemberChanged(Kind kind, String address, String run, View view) implements Serializable {
-    /** The types of {@link MembershipEvent}, which say what each means. */
+    /** The type of change, with one constant for each subtype of {@link MembershipEvent}. */
     public enum Kind {
         /** See {@link MembershipEvent.Joined}. */
         JOINED,
@@ -51,7 +51,7 @@ public record MemberChanged(Kind kind, String address, String run, View view) im
                 Kind.of(event), event.node().address(), event.node().toString(), View.of(membership));
     }
 
-    /** Such as {@code UNREACHABLE 127.0.0.1:25001}. */
+    /** Returns the kind and the address, such as {@code UNREACHABLE 127.0.0.1:25001}. */
     @Override
     public String toString() {
         return kind + " " + address;

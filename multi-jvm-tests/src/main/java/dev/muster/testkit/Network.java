@@ -12,12 +12,19 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The network between the nodes of a {@link Cluster}, and the faults on it. A fault is in force when the method that begins
- * it returns, lasts until it is healed, and may overlap with others. Control of the nodes does not run over this network:
- * nodes that are cut off can be called all the same. Thread safe.
+ * Injects faults into the network between the nodes of a {@link Cluster}. Obtain it from {@link Cluster#network}:
  *
- * <p>Each method needs its {@link FaultKind} declared in {@link ClusterTest#faults}, since the network is chosen by that;
- * otherwise it throws {@link IllegalStateException}, which says so.
+ * <pre>{@code
+ * try (FaultInForce partition = cluster.network().isolate(cluster.node("n3"))) {
+ *     // n3 cannot reach the other nodes here
+ * }
+ * }</pre>
+ *
+ * <p>A fault is in effect when the method that starts it returns, lasts until it is healed, and may overlap with other
+ * faults. The test controls nodes over a separate channel, so it can still call a partitioned node.
+ *
+ * <p>Each method requires its {@link FaultKind} to be declared in {@link ClusterTest#faults}, because the declaration
+ * determines the network mode. Otherwise it throws {@link IllegalStateException}. This class is thread safe.
  */
 public final class Network {
     private final FaultyNetwork network;
@@ -28,71 +35,83 @@ public final class Network {
         this.faults = faults;
     }
 
-    /** How it works. */
+    /** Returns the mechanism that this network uses to produce faults. */
     public NetworkMode mode() {
         return network.mode();
     }
 
-    /** Cuts two sides from each other, both ways and without a word; nodes on neither side reach both. */
+    /**
+     * Silently drops all traffic between two sides, in both directions. Nodes on neither side still reach both.
+     * Requires {@code FaultKind.PARTITION}.
+     */
     public FaultInForce partition(Collection<ClusterNode> left, Collection<ClusterNode> right) {
         return begin(new Effect.Partition(namesOf(left), namesOf(right)));
     }
 
-    /** Cuts {@code node} from all others, both ways. */
+    /** Partitions {@code node} from all other nodes, in both directions. Requires {@code FaultKind.PARTITION}. */
     public FaultInForce isolate(ClusterNode node) {
         return begin(new Effect.Partition(List.of(node.name()), otherNodeNames(node)));
     }
 
-    /** Nothing that {@code from} sends arrives at {@code to}; what {@code to} sends arrives at {@code from}. */
+    /**
+     * Drops all traffic from {@code from} to {@code to}, leaving the opposite direction intact. Requires
+     * {@code FaultKind.CUT}.
+     */
     public FaultInForce cut(ClusterNode from, ClusterNode to) {
         return cut(List.of(from), List.of(to));
     }
 
-    /** As {@link #cut(ClusterNode, ClusterNode)}, from each of the first to each of the second. */
+    /** Like {@link #cut(ClusterNode, ClusterNode)}, from each node in {@code from} to each node in {@code to}. */
     public FaultInForce cut(Collection<ClusterNode> from, Collection<ClusterNode> to) {
         return begin(new Effect.OneWay(new Links(namesOf(from), namesOf(to))));
     }
 
-    /** Cuts two sides from each other, both ways, but for {@code via}, which reaches all and is reached by all. */
+    /**
+     * Partitions two sides from each other in both directions, while {@code via} stays connected to both. Requires
+     * {@code FaultKind.BRIDGE}.
+     */
     public FaultInForce bridge(Collection<ClusterNode> left, ClusterNode via, Collection<ClusterNode> right) {
         return begin(new Effect.Bridge(namesOf(left), via.name(), namesOf(right)));
     }
 
-    /** Each of {@code nodes} reaches only the one before and the one after it; the last is before the first. */
+    /**
+     * Arranges the nodes in a ring, so that each reaches only its predecessor and successor in the list. The last node
+     * precedes the first. Requires {@code FaultKind.RING}.
+     */
     public FaultInForce ring(List<ClusterNode> nodes) {
         return begin(new Effect.Ring(namesOf(nodes)));
     }
 
-    /** All links, those of nodes to come included. */
+    /** Selects all links, including those of nodes that are added later. */
     public NetworkLinks all() {
         return new NetworkLinks(this, Links.ALL);
     }
 
-    /** The link between two nodes, both ways. */
+    /** Selects the link between two nodes, in both directions. */
     public NetworkLinks link(ClusterNode first, ClusterNode second) {
         List<String> both = List.of(first.name(), second.name());
         return new NetworkLinks(this, new Links(both, both));
     }
 
-    /** One way between two nodes. */
+    /** Selects one direction of the link between two nodes. */
     public NetworkLinks oneWay(ClusterNode from, ClusterNode to) {
         return new NetworkLinks(this, Links.of(from.name(), to.name()));
     }
 
-    /** All that {@code node} sends to the other nodes there are now. */
+    /** Selects the links from {@code node} to all other nodes that currently exist. */
     public NetworkLinks from(ClusterNode node) {
         return new NetworkLinks(this, new Links(List.of(node.name()), otherNodeNames(node)));
     }
 
-    /** All that {@code node} is sent by the other nodes there are now. */
+    /** Selects the links to {@code node} from all other nodes that currently exist. */
     public NetworkLinks to(ClusterNode node) {
         return new NetworkLinks(this, new Links(otherNodeNames(node), List.of(node.name())));
     }
 
     /**
-     * Begins an effect on links, of those that a plan can hold.
+     * Starts any lasting network fault that a fault plan can contain.
      *
-     * @throws IllegalArgumentException if it is none on links, takes no time, or names a node that does not exist
+     * @throws IllegalArgumentException if the effect is not a network fault, is instantaneous, or names an unknown node
      */
     public FaultInForce begin(Effect effect) {
         if (!DeclaredFaults.isNetworkFault(effect.kind()) || effect.kind().isInstant()) {
@@ -101,24 +120,27 @@ public final class Network {
         return faults.begin(effect);
     }
 
-    /** Breaks the TCP connections between the two: both ends see a reset. They may connect again at once. */
+    /**
+     * Resets the TCP connections between two nodes. Both ends see the reset and may reconnect immediately. Requires
+     * {@code FaultKind.RESET}.
+     */
     public void reset(ClusterNode first, ClusterNode second) {
         faults.reset(new Effect.Reset(Links.of(first.name(), second.name())));
     }
 
-    /** Ends all faults on links. */
+    /** Ends all network faults. */
     public void heal() {
         inForce().forEach(FaultInForce::heal);
     }
 
-    /** The faults on links that are on now, in the order in which they began. */
+    /** Returns the active network faults in the order in which they began. */
     public List<FaultInForce> inForce() {
         return faults.activeHandles().stream()
                 .filter(fault -> DeclaredFaults.isNetworkFault(fault.effect().kind()))
                 .toList();
     }
 
-    /** The rules in force and what they have counted, for a person. */
+    /** Returns a human-readable description of the active rules and their counters. */
     public String describe() {
         return network.describe();
     }

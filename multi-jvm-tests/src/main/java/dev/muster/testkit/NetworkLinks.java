@@ -9,8 +9,8 @@ import dev.muster.faults.Reordering;
 import java.time.Duration;
 
 /**
- * Some links of a {@link Network}, to put faults on. Where two faults of one kind are on one link, the later one holds. Thread
- * safe.
+ * A selection of links in a {@link Network}, on which faults can be started. If two faults of the same kind affect one
+ * link, the later one applies. This class is thread safe.
  */
 public final class NetworkLinks {
     private static final long DEFAULT_QUEUE_BYTES = 65_536;
@@ -23,47 +23,76 @@ public final class NetworkLinks {
         this.links = links;
     }
 
-    /** Loses packets by chance, 0 to below 1. */
+    /**
+     * Drops packets at random. Requires {@code FaultKind.LOSS}.
+     *
+     * @param probability the probability per packet, at least 0 and less than 1
+     */
     public FaultInForce loss(double probability) {
         return network.begin(new Effect.Unreliable(FaultKind.LOSS, probability, links));
     }
 
-    /** Delivers packets twice by chance, 0 to below 1. */
+    /**
+     * Duplicates packets at random. Requires {@code FaultKind.DUPLICATION}.
+     *
+     * @param probability the probability per packet, at least 0 and less than 1
+     */
     public FaultInForce duplication(double probability) {
         return network.begin(new Effect.Unreliable(FaultKind.DUPLICATION, probability, links));
     }
 
-    /** Changes bits of packets by chance, 0 to below 1. */
+    /**
+     * Flips bits in packets at random. Requires {@code FaultKind.CORRUPTION}.
+     *
+     * @param probability the probability per packet, at least 0 and less than 1
+     */
     public FaultInForce corruption(double probability) {
         return network.begin(new Effect.Unreliable(FaultKind.CORRUPTION, probability, links));
     }
 
-    /** Delays everything by this much, in each direction that is meant. */
+    /** Delays all traffic by a fixed time in each selected direction. Requires {@code FaultKind.DELAY}. */
     public FaultInForce delay(Duration delay) {
         return delay(delay, delay);
     }
 
-    /** Delays each packet by a time drawn between the two, so that packets may overtake each other. */
+    /**
+     * Delays each packet by a random time between {@code min} and {@code max}, so packets may be reordered. Requires
+     * {@code FaultKind.DELAY}.
+     */
     public FaultInForce delay(Duration min, Duration max) {
         return network.begin(new Effect.Delayed(Delay.between(min.toNanos(), max.toNanos()), links));
     }
 
-    /** Holds packets back by chance, 0 to below 1, for this long, so that those behind them overtake. */
+    /**
+     * Holds back random packets for {@code delay}, so that later packets overtake them. Requires
+     * {@code FaultKind.REORDERING}.
+     *
+     * @param probability the probability per packet, at least 0 and less than 1
+     */
     public FaultInForce reordering(double probability, Duration delay) {
         return network.begin(new Effect.Reordered(new Reordering(probability, delay.toNanos()), links));
     }
 
-    /** Lets each direction carry so many bytes a second, at least 1, while 64 KiB may wait. */
+    /**
+     * Limits the bandwidth of each selected direction, with a queue of 64 KiB. Requires {@code FaultKind.BANDWIDTH}.
+     *
+     * @param bytesPerSecond the rate limit, at least 1
+     */
     public FaultInForce bandwidth(long bytesPerSecond) {
         return bandwidth(bytesPerSecond, DEFAULT_QUEUE_BYTES);
     }
 
-    /** Lets each direction carry so many bytes a second, and so many bytes wait, both at least 1. */
+    /**
+     * Limits the bandwidth of each selected direction. Requires {@code FaultKind.BANDWIDTH}.
+     *
+     * @param bytesPerSecond the rate limit, at least 1
+     * @param queueBytes the number of bytes that may be queued, at least 1
+     */
     public FaultInForce bandwidth(long bytesPerSecond, long queueBytes) {
         return network.begin(new Effect.Narrow(new Bandwidth(bytesPerSecond, queueBytes), links));
     }
 
-    /** As in the text of a plan. */
+    /** Returns the selection in the syntax of a fault plan. */
     @Override
     public String toString() {
         return links.toString();

@@ -4,8 +4,9 @@ import dev.muster.testkit.process.WallClock;
 import java.time.Duration;
 
 /**
- * The wall clock of one node's present JVM: what {@link System#currentTimeMillis} and {@link java.time.Instant#now} read
- * there. {@link System#nanoTime}, timers and timeouts of the node are not touched. Thread safe.
+ * The wall clock of a node's current JVM, as read by {@link System#currentTimeMillis} and
+ * {@link java.time.Instant#now}. Moving it does not affect {@link System#nanoTime}, timers or timeouts. Obtain it from
+ * {@link ClusterNode#clock}. This class is thread safe.
  */
 public final class NodeClock {
     private final String node;
@@ -18,7 +19,10 @@ public final class NodeClock {
         this.recorder = recorder;
     }
 
-    /** Sets it ahead by so much, or back if that is negative; jumps add up. Returns once the node reads the new time. */
+    /**
+     * Moves the clock forward, or backward if {@code amount} is negative, and returns once the node reads the new time.
+     * Jumps are cumulative.
+     */
     public void jump(Duration amount) {
         recorder.recordAction("the clock of " + node + " jumps by " + amount);
         try {
@@ -28,12 +32,12 @@ public final class NodeClock {
         }
     }
 
-    /** How far it is ahead now; negative if it is behind. */
+    /** Returns how far the clock is ahead of the host's clock; negative if it is behind. */
     public Duration offset() {
         return clock.offset();
     }
 
-    /** Sets it right again. */
+    /** Undoes all jumps, so that the node reads the host's time again. */
     public void reset() {
         recorder.recordAction("the clock of " + node + " is reset");
         try {

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * What nodes have pushed, and the newest view of each. Thread safe. It keeps the last {@link #CAPACITY} events and drops
- * older ones.
+ * Stores the last {@link #CAPACITY} events that nodes have pushed, and the latest membership view of each node. Thread
+ * safe.
  */
 final class NodeEventLog {
     static final int CAPACITY = 10_000;
@@ -21,17 +21,19 @@ final class NodeEventLog {
     private final TreeMap<String, Integer> launchCounts = new TreeMap<>();
     private final TreeMap<String, View> views = new TreeMap<>();
     private final Set<String> terminated = new TreeSet<>();
-    /** Counts additions, so that a waiter can tell whether it has missed one. */
+    /** Incremented on every change, so that a waiting thread can detect one that it missed. */
     private long version;
 
-    /** The node is about to be launched; what its earlier JVM saw counts no more. Returns the number of the run. */
+    /**
+     * Discards the state of the node's previous JVM before a new one is launched, and returns the new launch number.
+     */
     synchronized int registerLaunch(String node) {
         views.remove(node);
         terminated.remove(node);
         return launchCounts.merge(node, 1, Integer::sum);
     }
 
-    /** Adds an event of that run of its node. */
+    /** Adds an event. It updates the node's view only if it comes from the latest launch. */
     synchronized void add(int launchNumber, ClusterEvent event) {
         if (events.size() == CAPACITY) {
             events.removeFirst();
@@ -44,7 +46,7 @@ final class NodeEventLog {
         wakeWaiters();
     }
 
-    /** Wakes who waits, to look again. */
+    /** Wakes waiting threads so that they evaluate their conditions again. */
     synchronized void wakeWaiters() {
         version++;
         notifyAll();
@@ -58,12 +60,12 @@ final class NodeEventLog {
         return events.stream().filter(predicate).findFirst();
     }
 
-    /** The newest view that the node's present JVM has pushed. */
+    /** Returns the latest view that the node's current JVM has pushed. */
     synchronized Optional<View> latestView(String node) {
         return Optional.ofNullable(views.get(node));
     }
 
-    /** Whether the node's present JVM has been removed from its cluster. */
+    /** Returns whether the node in the current JVM has been removed from the cluster. */
     synchronized boolean isTerminated(String node) {
         return terminated.contains(node);
     }
@@ -72,7 +74,7 @@ final class NodeEventLog {
         return version;
     }
 
-    /** Waits until the version is another than {@code seenVersion}, at most that long. */
+    /** Waits until the version differs from {@code seenVersion} or the timeout elapses. */
     synchronized void awaitChange(long seenVersion, long timeoutNanos) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + timeoutNanos;
         while (version == seenVersion) {

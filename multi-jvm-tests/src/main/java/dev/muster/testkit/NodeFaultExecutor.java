@@ -22,9 +22,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out the faults of a plan that befall nodes: brings each node, by a queue of its own, to what the faults that are on
- * make of it. So overlapping faults of one node end when the last of them does, and a node that takes long to start holds up
- * no other. Thread safe.
+ * Applies the node faults of a plan: crashes, pauses, CPU limits, clock jumps and a full disk. It reconciles each node
+ * with the set of active faults, so overlapping faults on one node end when the last of them does. Each node has its
+ * own task queue, so a slow restart does not delay other nodes. Thread safe.
  */
 final class NodeFaultExecutor implements AutoCloseable {
     private static final double MIN_SHARE = 0.01;
@@ -39,7 +39,7 @@ final class NodeFaultExecutor implements AutoCloseable {
     private final TreeMap<String, CompletableFuture<Void>> queues = new TreeMap<>();
     private final List<RuntimeException> failures = new CopyOnWriteArrayList<>();
     private final List<PlanRun> runs = new CopyOnWriteArrayList<>();
-    // what this object did to nodes and must take back
+    // The nodes that this executor has changed and must restore.
     private final Set<String> crashed = ConcurrentHashMap.newKeySet();
     private final Set<String> paused = ConcurrentHashMap.newKeySet();
     private final Set<String> slowed = ConcurrentHashMap.newKeySet();
@@ -51,13 +51,13 @@ final class NodeFaultExecutor implements AutoCloseable {
         faults.setNodeFaultListener(this::reconcileAll);
     }
 
-    /** Begins to bring every node to what it is to be. */
+    /** Schedules the reconciliation of every node with the active faults. */
     void reconcileAll() {
         cluster.nodes().forEach(node -> enqueue(node, () -> reconcile(node)));
         reconcileDisk();
     }
 
-    /** Begins to kill and start the node. */
+    /** Schedules a kill and restart of the node. */
     void restart(String name) {
         ClusterNode node = cluster.node(name);
         enqueue(node, () -> {
@@ -83,9 +83,9 @@ final class NodeFaultExecutor implements AutoCloseable {
     }
 
     /**
-     * Waits until all that has begun is done.
+     * Waits until all scheduled tasks have finished.
      *
-     * @throws RuntimeException what one of it failed with
+     * @throws RuntimeException the failure of one of the tasks
      */
     void await(Duration timeout) {
         CompletableFuture<Void> all;
@@ -129,12 +129,15 @@ final class NodeFaultExecutor implements AutoCloseable {
         }
     }
 
-    /** Nobody waits for anybody: when most nodes are gone, only several new ones together may form a cluster. */
+    /**
+     * Restarts the node without waiting for other restarts: when most nodes are gone, several new ones may be needed to
+     * form a cluster.
+     */
     private void tryRestart(ClusterNode node) {
         try {
             node.restart();
         } catch (StartException startFailure) {
-            // as may happen to a node that joins while others are cut off; who recovers the cluster starts it again
+            // A node may fail to join during a partition. Cluster.recover() starts it again.
             cluster.note(node.name() + " could not start under the active faults");
         }
     }
@@ -157,7 +160,7 @@ final class NodeFaultExecutor implements AutoCloseable {
         }
     }
 
-    /** A slice out of a slice and a gap of middle length. */
+    /** Converts a slowness to a CPU share: the time slice divided by the slice plus the mean gap. */
     static double cpuShare(Slowness slowness) {
         double gapNanos = (slowness.leastGapNanos() + slowness.mostGapNanos()) / 2.0;
         return Math.max(MIN_SHARE, slowness.sliceNanos() / (slowness.sliceNanos() + gapNanos));
@@ -192,7 +195,7 @@ final class NodeFaultExecutor implements AutoCloseable {
         }
     }
 
-    /** The nodes share a disk: it is full while a fault is on that fills that of any of them. */
+    /** Keeps the shared disk full while a disk fault is active for any node. */
     private synchronized void reconcileDisk() {
         boolean shouldBeFull = cluster.nodes().stream().anyMatch(node -> isActive(FaultKind.DISK_FULL, node.name()));
         if (shouldBeFull != isDiskFull) {
@@ -209,14 +212,13 @@ final class NodeFaultExecutor implements AutoCloseable {
         return faults.queryActiveFaults(active -> active.isOn(kind, name));
     }
 
-    /** Begins to carry out a plan. */
     PlanRun startPlan(FaultPlan plan) {
         PlanRun run = new PlanRun(plan, faults, this);
         runs.add(run);
         return run.start();
     }
 
-    /** Carries out nothing more, of plans either. */
+    /** Aborts all plans and stops applying faults. */
     @Override
     public void close() {
         runs.forEach(PlanRun::abandon);

@@ -22,9 +22,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Starts the JVMs of nodes, each at its place, and listens to them. Thread safe. */
+/**
+ * Launches the JVMs of nodes at their network addresses and connects their output and events to the recorder. Thread
+ * safe.
+ */
 final class NodeLauncher {
-    /** Several JVMs that start at once share few processors. */
+    /** Generous, because JVMs that start together compete for few processors. */
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
@@ -34,7 +37,7 @@ final class NodeLauncher {
     private final NodeAttachments attachments;
     private final TestRecorder recorder;
     private final Map<String, JvmProcess<Node>> processes = new ConcurrentHashMap<>();
-    /** Of the nodes for which the test has named one. */
+    /** The releases that the test has chosen for individual nodes. */
     private final Map<String, Release> releases = new ConcurrentHashMap<>();
 
     NodeLauncher(ClusterSettings settings, Conductor conductor, NodeAttachments attachments, TestRecorder recorder) {
@@ -44,7 +47,7 @@ final class NodeLauncher {
         this.recorder = recorder;
     }
 
-    /** From its next start on, the node runs that release. */
+    /** Sets the release that the node runs from its next start on. */
     void setRelease(String name, Release release) {
         release.overlay();
         releases.put(name, release);
@@ -54,10 +57,13 @@ final class NodeLauncher {
         return releases.getOrDefault(name, settings.release());
     }
 
-    /** Starts a node that joins {@code memberAddresses}, which are addresses, or forms the cluster; hands its JVM over once it is up. */
+    /**
+     * Starts a node that joins the given members, or forms the cluster if there are none, and passes its JVM to
+     * {@code wrapper} once it is up.
+     */
     <R> R join(String name, Supplier<List<String>> memberAddresses, Function<JvmProcess<Node>, R> wrapper) {
         if (settings.formation() == Formation.TOGETHER) {
-            // It may wait for others that start at the same time: it must not keep their turn to start from them.
+            // The node may wait for others that start at the same time, so it must not hold a start permit meanwhile.
             JvmProcess<Node> process = forkIdle(name);
             startNodeIn(process);
             return wrapper.apply(process);
@@ -66,7 +72,8 @@ final class NodeLauncher {
         synchronized (this) {
             seeds = memberAddresses.get();
             if (seeds.isEmpty()) {
-                // It forms the cluster. Whoever starts meanwhile waits here, or would form another.
+                // This node forms the cluster. Concurrent starts block on the lock, or they would form a second
+                // cluster.
                 return wrapper.apply(
                         launch(name, List.of(attachments.getOrAttach(name).address())));
             }
@@ -74,7 +81,7 @@ final class NodeLauncher {
         return wrapper.apply(launch(name, seeds));
     }
 
-    /** Forks a JVM and starts the node in it; returns once it is up. */
+    /** Forks a JVM, starts the node in it, and returns once the node is up. */
     private JvmProcess<Node> launch(String name, List<String> seeds) {
         recorder.recordAction("start " + name + " of " + releaseOf(name));
         try {
@@ -99,7 +106,7 @@ final class NodeLauncher {
         }
     }
 
-    /** Starts the node in a JVM that waits, with the first nodes as seeds; returns once it is up. */
+    /** Starts the node in an idle JVM, with the initial nodes as seeds, and returns once it is up. */
     void startNodeIn(JvmProcess<Node> process) {
         List<String> seeds = settings.initialNodeNames().stream()
                 .map(each -> attachments.getOrAttach(each).address())
@@ -119,7 +126,7 @@ final class NodeLauncher {
         attachments.onNodeCallable(process.name());
     }
 
-    /** Runs {@code action} in the present JVM of the node, if it still runs. */
+    /** Runs {@code action} in the node's current JVM, unless that has exited. */
     void runOnNode(String name, RemoteAction<Node> action) {
         JvmProcess<Node> process = processes.get(name);
         if (process == null) {
@@ -133,7 +140,7 @@ final class NodeLauncher {
                     },
                     CALL_TIMEOUT);
         } catch (ProcessGoneException ended) {
-            // it sends and receives nothing, and is told what holds when it starts again
+            // An exited node has no traffic to filter, and receives the current cuts when it restarts.
         } catch (InterruptedException interrupted) {
             throw Interruptions.toUnchecked(interrupted);
         }

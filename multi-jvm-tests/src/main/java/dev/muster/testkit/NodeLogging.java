@@ -2,7 +2,7 @@ package dev.muster.testkit;
 
 import java.util.List;
 
-/** How nodes log when the project does not say: Logback's own default prints every debug line. */
+/** Gives nodes a Logback configuration if the project has none, because Logback's default prints every DEBUG line. */
 final class NodeLogging {
     private static final String CONFIG_PROPERTY = "logback.configurationFile";
     private static final String CONFIG_RESOURCE = "dev/muster/testkit/node-logback.xml";
@@ -16,7 +16,7 @@ final class NodeLogging {
         return configured ? List.of() : List.of("-D" + CONFIG_PROPERTY + "=" + CONFIG_RESOURCE);
     }
 
-    /** Lets this JVM, which has not logged yet, read a file of settings as the nodes will, whichever theirs is. */
+    /** Makes this JVM parse a Logback configuration file, as the nodes will. Call it before anything is logged. */
     static void configureForWarmup() {
         System.setProperty(CONFIG_PROPERTY, CONFIG_RESOURCE);
     }

@@ -3,27 +3,28 @@ package dev.muster.testkit;
 import dev.muster.runtime.Node;
 
 /**
- * What a test sets on each node beyond what the kit sets; named in {@link ClusterTest#setup}, and made in every node's
- * JVM by its constructor without arguments.
+ * Applies additional settings to each node of a test cluster. Name the implementation in {@link ClusterTest#setup}. It
+ * is instantiated in every node's JVM and needs a no-argument constructor.
  */
 @FunctionalInterface
 public interface NodeSetup {
     /**
-     * Runs in the node's JVM before the node starts. Host, port, seeds and data folder are set already; leave them.
+     * Configures a node. This runs in the node's JVM before the node starts. The host, port, seeds and data directory
+     * are already set and must not be changed.
      *
-     * @param name the node's name in the test: {@code n1}, {@code n2}, ...
-     * @param node the node to be
+     * @param name the node's name in the test, such as {@code n1}
+     * @param node the builder of the node
      */
     void prepare(String name, Node.Builder node);
 
-    /** Sets nothing. */
+    /** The default setup, which changes nothing. */
     final class Plain implements NodeSetup {
-        /** Holds nothing. */
+        /** Creates the setup. */
         public Plain() {}
 
         @Override
         public void prepare(String name, Node.Builder node) {
-            // what the kit sets is enough
+            // The kit's own settings are sufficient.
         }
     }
 }

@@ -3,7 +3,7 @@ package dev.muster.testkit;
 import java.io.Serializable;
 
 /**
- * The node is no member any more, since it was stopped or the cluster has downed it: its actor system ends, while its JVM may
- * still run. Nodes push it.
+ * The event that a node pushes when it has been removed from the cluster, because it was stopped or downed. Its actor
+ * system terminates, but its JVM may keep running.
  */
 public record NodeTerminated() implements Serializable {}

@@ -6,14 +6,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
-/** Work that is done for several things at the same time, each in a thread of its own. */
+/** Applies a function to several inputs concurrently, with one thread per input. */
 final class ParallelTasks {
     private ParallelTasks() {}
 
     /**
-     * Does all of it and returns the results in the order of {@code inputs}.
+     * Waits for all tasks and returns their results in the order of {@code inputs}.
      *
-     * @throws RuntimeException what the first of it threw, with what others threw as suppressed
+     * @throws RuntimeException the failure of the first input that failed, with the other failures suppressed
      */
     static <T, R> List<R> map(List<T> inputs, Function<T, R> function) {
         List<CompletableFuture<R>> futures = inputs.stream()

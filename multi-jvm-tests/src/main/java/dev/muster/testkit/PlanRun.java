@@ -14,11 +14,12 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A {@link FaultPlan} under way on a cluster. Its times count from the moment at which it was begun; they are real time, so
- * two runs of one plan are alike, but not equal. Thread safe.
+ * A {@link FaultPlan} that is being executed on a cluster; see {@link Cluster#run}. The plan's times are relative to
+ * its start and are measured in real time, so two runs of the same plan are similar but not identical. This class is
+ * thread safe.
  */
 public final class PlanRun implements AutoCloseable {
-    /** Beyond the end of the plan; a node that cannot join gives up within a minute. */
+    /** The time allowed beyond the end of the plan. A node that cannot join times out within a minute. */
     private static final Duration GRACE = Duration.ofSeconds(90);
 
     private final FaultPlan plan;
@@ -44,22 +45,22 @@ public final class PlanRun implements AutoCloseable {
         return this;
     }
 
-    /** What is carried out. */
+    /** Returns the plan that is being executed. */
     public FaultPlan plan() {
         return plan;
     }
 
-    /** Whether nothing of it is to come. What lasts forever goes on. */
+    /** Returns whether no steps of the plan remain. Faults without an end stay active afterward. */
     public boolean isOver() {
         return !thread.isAlive();
     }
 
     /**
-     * Waits until all its faults that end have ended, and the nodes that it ended have been started again. One that could
-     * not join under the faults in force stays down: {@link Cluster#recover}.
+     * Waits until all faults with a duration have ended and the nodes that the plan crashed have been restarted. A node
+     * that could not join because of other faults stays down; use {@link Cluster#recover} to restart it.
      *
-     * @throws RuntimeException what a fault failed with, if one could not be begun or ended
-     * @throws AssertionError if that takes a minute and a half longer than the plan says
+     * @throws RuntimeException if a fault could not be started or ended
+     * @throws AssertionError if the plan overruns by more than 90 seconds
      */
     public void await() {
         awaitPlanThread();
@@ -89,7 +90,10 @@ public final class PlanRun implements AutoCloseable {
         }
     }
 
-    /** Ends all its faults now, those that last forever as well, and begins no other; waits as {@link #await} does. */
+    /**
+     * Skips the remaining steps and ends all active faults of the plan, including those without an end. Then waits like
+     * {@link #await}.
+     */
     public void stop() {
         abandon();
         awaitPlanThread();
@@ -102,13 +106,13 @@ public final class PlanRun implements AutoCloseable {
         awaitNodeFaults();
     }
 
-    /** Begins and ends nothing more; does not wait. */
+    /** Stops executing steps, without waiting or healing active faults. */
     synchronized void abandon() {
         isStopped = true;
         notifyAll();
     }
 
-    /** As {@link #stop}. */
+    /** Same as {@link #stop}. */
     @Override
     public void close() {
         stop();
@@ -120,7 +124,7 @@ public final class PlanRun implements AutoCloseable {
         }
     }
 
-    /** Whether a step is due; waits for it. */
+    /** Waits until the next step is due. Returns false if the plan is finished or stopped. */
     private synchronized boolean awaitNextStep() {
         OptionalLong next = schedule.nextNanos();
         while (!isStopped && next.isPresent()) {

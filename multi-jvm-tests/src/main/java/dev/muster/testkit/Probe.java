@@ -5,17 +5,17 @@ import dev.muster.testkit.control.RefusedCallException;
 import java.io.Serializable;
 
 /**
- * Tells the test what happens in a node, from the code under test or from a remote call. In a JVM that is no node of a test
- * it does nothing, so it may stand in code that runs elsewhere, too. Safe to call from any thread; never waits.
+ * Sends values from a node to the test, either from the code under test or from a remote call. Outside a test node it
+ * does nothing, so it is safe in code that also runs elsewhere. It is thread safe and never blocks.
  */
 public final class Probe {
     private Probe() {}
 
     /**
-     * Pushes {@code value} to the test, which sees it in {@link Cluster#events} and {@link Cluster#awaitEvent}. A value of
-     * type {@link dev.muster.testkit.history.Event.Observation} goes into the test's history, too.
+     * Pushes {@code value} to the test, where it appears in {@link Cluster#events} and {@link Cluster#awaitEvent}. A
+     * {@link dev.muster.testkit.history.Event.Observation} is also added to the test's history.
      *
-     * @throws RefusedCallException if it cannot be serialized, or is too large; says what
+     * @throws RefusedCallException if the value is not serializable or its serialized size exceeds 64 KiB
      */
     public static void push(Serializable value) {
         EventPusher.push(value);

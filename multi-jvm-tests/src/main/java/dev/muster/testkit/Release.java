@@ -17,25 +17,25 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * A release of the application under test, so that nodes of several releases serve in one cluster: {@link ClusterTest#release}
- * and {@link ClusterNode#restart(Release)}.
+ * A release of the application under test, used to run nodes of different releases in one cluster. See
+ * {@link ClusterTest#release} and {@link ClusterNode#restart(Release)}.
  *
- * <p>Nodes of a release find its classes before those of the test's class path, and all that it lacks there. So the release
- * may hold the whole application, or only the classes that differ. If it has any of the entity types that
- * {@link ClusterTest#entities} names, its nodes serve only those that it has: the others are new since. If it brings Muster
- * itself, its nodes run without the Muster of the test.
+ * <p>A node loads classes from its release first and from the test's class path otherwise, so a release can contain the
+ * whole application or only the classes that differ. If the release contains any of the types in
+ * {@link ClusterTest#entities}, its nodes host only those, and the remaining types count as added later. If it contains
+ * Muster itself, its nodes do not use the test's copy of Muster.
  *
- * <p>What a test sends to nodes of any release, such as a lambda, was compiled against the test's class path. Where it
- * uses a class, a method or a component that the release has not, it fails with a {@link LinkageError} as
- * {@link dev.muster.testkit.process.RemoteCallException#remoteType}.
+ * <p>Lambdas and other values that the test sends to a node are compiled against the test's class path. If one uses a
+ * class, method or record component that the release lacks, the call fails, and
+ * {@link dev.muster.testkit.process.RemoteCallException#remoteType} names a {@link LinkageError}.
  */
 public final class Release {
-    /** A class of each module that nodes consist of. */
+    /** One class from each Muster module that a node uses. */
     private static final List<Class<?>> MUSTER_MODULE_MARKERS =
             List.of(Node.class, Entity.class, Membership.class, Counters.class, EventOffset.class);
 
     private static final Release PRESENT = new Release(List.of());
-    /** Sources are compiled once in a run, not once in each test. */
+    /** Caches overlays so that sources are compiled once per JVM instead of once per test. */
     private static final Map<List<Path>, ClassPathOverlay> OVERLAYS = new ConcurrentHashMap<>();
 
     private final List<Path> paths;
@@ -44,18 +44,19 @@ public final class Release {
         this.paths = paths;
     }
 
-    /** What the test itself was built with. */
+    /** Returns the current release, which is the code that the test was built with. */
     public static Release present() {
         return PRESENT;
     }
 
     /**
-     * The release that lies there. Each path is a jar, a folder of jars, a folder of classes, or a folder of Java sources;
-     * sources are compiled against the test's class path, and may lie anywhere in the folder, whatever their packages. What
-     * comes first is found first.
+     * Returns the release at the given paths. Each path is a jar, a directory of jars, a directory of classes, or a
+     * directory of Java sources. Sources are compiled against the test's class path and need not be laid out by
+     * package. Compiled sources take precedence, followed by the other paths in the given order.
      *
-     * @param classPath seen from the module's folder, unless absolute
-     * @throws IllegalArgumentException if nothing is there
+     * @param classPath absolute paths, or paths relative to the module directory; if there are none, the result is
+     *     {@link #present}
+     * @throws IllegalArgumentException if a path does not exist
      */
     public static Release of(Path... classPath) {
         List<Path> paths = Arrays.stream(classPath)
@@ -68,9 +69,9 @@ public final class Release {
     }
 
     /**
-     * Its classes; compiles them when this is asked first.
+     * Returns the release's classes, compiling its sources on first use.
      *
-     * @throws IllegalArgumentException if they do not compile
+     * @throws IllegalArgumentException if the sources do not compile
      */
     ClassPathOverlay overlay() {
         return paths.isEmpty() ? ClassPathOverlay.NONE : OVERLAYS.computeIfAbsent(paths, Release::buildOverlay);
@@ -85,7 +86,7 @@ public final class Release {
         }
     }
 
-    /** Those of these types that its nodes serve. */
+    /** Returns those of {@code types} that the release contains, or all of them if it contains none. */
     List<Class<? extends Entity<?>>> hostedEntityTypes(List<Class<? extends Entity<?>>> types) {
         List<Class<? extends Entity<?>>> contained =
                 types.stream().filter(this::containsClass).toList();

@@ -3,23 +3,23 @@ package dev.muster.testkit;
 import java.util.Optional;
 
 /**
- * A test method, to run it again.
+ * Builds the Maven command that reruns one test method.
  *
- * @param className with the package and, before a nested class, a dollar
- * @param method its name
+ * @param className the binary name of the test class
+ * @param method the name of the test method
  */
 record RerunCommand(String className, String method) {
     /**
-     * The command for a shell, to be given in the folder of the module.
+     * Returns the shell command, which must be run in the module directory.
      *
-     * @param seed of the run
-     * @param plan the file of the plan; empty for a test without
-     * @param network the mode, in lower case; empty for plain loopback
+     * @param seed the seed of the run
+     * @param plan the plan file, or empty if the test has no plan
+     * @param network the network mode in lowercase, or empty for plain loopback
      */
     String format(long seed, Optional<String> plan, Optional<String> network) {
         String simple = className.substring(className.lastIndexOf('.') + 1);
         String outer = simple.contains("$") ? simple.substring(0, simple.indexOf('$')) : simple;
-        // Failsafe runs what ends in IT, Surefire the rest
+        // Failsafe runs classes whose names end in IT, and Surefire runs the rest.
         String option = outer.endsWith("IT") ? "-Dit.test=" : "-Dtest=";
         String name = simple + "#" + method;
         StringBuilder command = new StringBuilder("mvn verify ").append(option);

@@ -7,11 +7,11 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 
 /**
- * Prints to {@link System#err} why a test, or a whole class, was skipped or aborted, which Maven only counts. JUnit finds and
- * uses it wherever the kit is on the class path.
+ * A JUnit listener that prints to {@link System#err} why a test or class was skipped or aborted, because Maven only
+ * counts such tests. JUnit registers it automatically whenever the kit is on the class path.
  */
 public final class SkippedTests implements TestExecutionListener {
-    /** For JUnit. */
+    /** Creates the listener. JUnit calls this through the service loader. */
     public SkippedTests() {}
 
     @Override

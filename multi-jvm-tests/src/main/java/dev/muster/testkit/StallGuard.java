@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.InvocationInterceptor.Invocation;
 import org.opentest4j.TestAbortedException;
 
-/** Discards the result of a run during which the host stalled: a failure may be the host's, and a success may be luck. */
+/**
+ * Discards the result of a run during which the host stalled: a failure may be the host's, and a success may be luck.
+ */
 final class StallGuard {
     /** How a disturbed run is reported to JUnit. */
     enum Policy {

@@ -5,13 +5,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The folders that hold a test's logs and data. */
+/** Locates the directories that hold the logs and data of tests. */
 final class TestDirectories {
     private static final Path ROOT = Path.of("target", "cluster");
 
     private TestDirectories() {}
 
-    /** The folder of one test, below the module that Maven builds or else the working directory. */
+    /** Returns the directory of one test, under {@code target/cluster} in the module directory. */
     static Path forTest(String testName) {
         return moduleDirectory()
                 .resolve(ROOT)
@@ -19,17 +19,17 @@ final class TestDirectories {
                 .toAbsolutePath();
     }
 
-    /** The folder of the module that Maven builds, or else the working directory. */
+    /** Returns the base directory of the Maven module, or the working directory outside Maven. */
     static Path moduleDirectory() {
         return Path.of(System.getProperty("basedir", "")).toAbsolutePath();
     }
 
-    /** What the folder is called from {@link #moduleDirectory}, with slashes. */
+    /** Returns the path relative to the module directory, with forward slashes. */
     static String relativeToModule(Path path) {
         return moduleDirectory().relativize(path).toString().replace('\\', '/');
     }
 
-    /** Empties the folder, so that nothing of an earlier run is read. */
+    /** Empties the directory, so that no data from an earlier run is read. */
     static void recreate(Path directory) throws IOException {
         WorkDirectory.deleteRecursively(directory);
         Files.createDirectories(directory.resolve("data"));

@@ -18,7 +18,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** How a node is started in its JVM; sent to it, so it holds only what is serializable. */
+/** Starts a node in its forked JVM. It is sent to that JVM, so all components must be serializable. */
 record TestNodeFactory(
         String name,
         String host,
@@ -51,8 +51,8 @@ record TestNodeFactory(
     }
 
     /**
-     * By seeds on loopback. Seeds elsewhere, in namespaces of this machine, come from a file: a node refuses them beside a
-     * journal that lies on one machine, since it cannot know that they are here.
+     * Uses seeds on loopback and file discovery in network namespaces. A node rejects non-loopback seeds when its
+     * journal is local to one machine, because it cannot detect that those addresses are on the same machine.
      */
     private void configureDiscovery(Node.Builder node) {
         if (host.startsWith(LOOPBACK_PREFIX)) {
@@ -68,7 +68,7 @@ record TestNodeFactory(
         node.discoverByFile(file).initialNodes(seeds.size());
     }
 
-    /** Lets the node push what it sees from now on, after what there is. */
+    /** Subscribes to membership events and pushes them to the test, starting with the current state. */
     private static Node pushMembershipEvents(Node node) {
         NodeId self = node.self().node();
         node.membership().subscribe(event -> pushEvent(event, self, node));
@@ -82,12 +82,12 @@ record TestNodeFactory(
         }
     }
 
-    @SuppressWarnings({"unchecked", "rawtypes"}) // an entity class is an Entity of itself, which wildcards cannot say
+    @SuppressWarnings({"unchecked", "rawtypes"}) // Wildcards cannot express the self type of Entity.
     private static void registerEntity(Node.Builder node, Class<? extends Entity<?>> type) {
         node.entity((Class) type, (Supplier) () -> instantiate(type));
     }
 
-    /** Fails in the test, with a sentence, rather than in a node. */
+    /** Validates the class in the test's JVM, which gives a clearer error than a failure in a node. */
     static void requireNoArgConstructor(Class<?> type) {
         if (Arrays.stream(type.getDeclaredConstructors())
                 .noneMatch(constructor -> constructor.getParameterCount() == 0)) {

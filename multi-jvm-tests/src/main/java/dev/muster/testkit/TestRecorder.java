@@ -5,7 +5,7 @@ import dev.muster.testkit.history.Event;
 import dev.muster.testkit.history.History;
 import dev.muster.testkit.process.JvmLaunchSpec;
 
-/** All that is written down of one test while it runs. Thread safe. */
+/** Records the events, timeline and history of one test run. Thread safe. */
 final class TestRecorder {
     private final long beginNanos;
     private final History history;
@@ -18,7 +18,6 @@ final class TestRecorder {
         this.timeline = new TestTimeline(beginNanos);
     }
 
-    /** When the test began. */
     long beginNanos() {
         return beginNanos;
     }
@@ -35,12 +34,12 @@ final class TestRecorder {
         return history;
     }
 
-    /** The kit does something, now. */
+    /** Adds an action of the kit to the timeline, at the current time. */
     void recordAction(String text) {
         timeline.addAction(System.nanoTime(), text);
     }
 
-    /** Listens to a JVM of {@code node} that is about to be launched. */
+    /** Returns {@code launch} with listeners that record the output and events of the JVM that is about to start. */
     JvmLaunchSpec withListeners(String node, JvmLaunchSpec launch) {
         int launchNumber = events.registerLaunch(node);
         return launch.withOutputListener(timeline::addOutput).withEventListener(event -> onEvent(launchNumber, event));
@@ -58,7 +57,7 @@ final class TestRecorder {
         events.add(launchNumber, event);
     }
 
-    /** The JVM of {@code node} is to end now, by a kill or a stop that began at {@code nanos}. */
+    /** Records in the history that the node's JVM exited, as of the time when the kill or stop began. */
     void recordNodeExit(String node, long nanos) {
         history.nodeEnded(node, nanos);
     }

@@ -17,7 +17,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.opentest4j.TestAbortedException;
 
-/** One run of a test method: its cluster, started when it is asked for, and what else it may have. Used by one thread. */
+/** One run of a test method, with its lazily started cluster, its history and its fault plan. Not thread safe. */
 final class TestRun {
     private final TestRunSpec spec;
     private final History history = new History(System::nanoTime);
@@ -38,7 +38,7 @@ final class TestRun {
         return history;
     }
 
-    /** The plan of a property's run. */
+    /** Returns the fault plan of a {@code ClusterProperty} run. */
     FaultPlan plan() {
         FaultPlan plan = spec.plan();
         if (plan == null) {
@@ -48,9 +48,9 @@ final class TestRun {
     }
 
     /**
-     * The cluster; the first call starts it.
+     * Returns the cluster, starting it on the first call.
      *
-     * @throws TestAbortedException if this machine has no network that can do what the test declares
+     * @throws TestAbortedException if no network mode on this machine supports the declared faults
      */
     Cluster getOrStartCluster() {
         Cluster started = cluster;
@@ -96,7 +96,7 @@ final class TestRun {
         return ((NetworkChoice.Selected) choice).network();
     }
 
-    /** Such as {@code CounterIT.x: 3 nodes, network namespaces, up in 2.9 s, 4.1 CPU-s, seed 42}. */
+    /** Returns a line such as {@code CounterIT.x: 3 nodes, network namespaces, up in 2.9 s, 4.1 CPU-s, seed 42}. */
     private String summaryLine(Cluster started, Duration startupTime) {
         FaultyNetwork network = started.resources().network();
         return String.format(
@@ -118,9 +118,9 @@ final class TestRun {
     }
 
     /**
-     * Makes sure that no node has ended but by the test.
+     * Checks that no node's JVM has exited unexpectedly.
      *
-     * @throws AssertionError that says how one did
+     * @throws AssertionError with the exit code and log tail of such a node
      */
     void requireNoUnexpectedExit() {
         if (cluster != null) {
@@ -128,7 +128,7 @@ final class TestRun {
         }
     }
 
-    /** The test has failed; what comes first is reported. */
+    /** Records a failure of the test. Only the first one is reported. */
     void recordFailure(Throwable thrown) {
         if (failure == null) {
             failure = thrown;
@@ -140,7 +140,7 @@ final class TestRun {
         return failure != null && !(failure instanceof TestAbortedException) && stall == null;
     }
 
-    /** The stall of this machine that makes the run say nothing, if there was one. */
+    /** Returns the host stall that invalidates this run, if there was one. */
     Optional<Stall> invalidatingStall() {
         Cluster started = cluster;
         if (stall == null && started != null && !isFinished && !Debugging.isActive()) {
@@ -152,7 +152,6 @@ final class TestRun {
         return Optional.ofNullable(stall);
     }
 
-    /** The command that runs it again. */
     String rerunCommand() {
         Cluster started = cluster;
         return FailureReport.rerunCommand(
@@ -160,7 +159,7 @@ final class TestRun {
                 Optional.ofNullable(started).map(begun -> begun.resources().network()));
     }
 
-    /** Ends the cluster; writes and prints what is known of a failure before. */
+    /** Writes the failure report if the test failed, then shuts down the cluster. */
     void finish() {
         isFinished = true;
         Cluster started = cluster;

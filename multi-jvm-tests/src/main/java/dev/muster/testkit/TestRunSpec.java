@@ -23,14 +23,14 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * What one run of a test method is to be, by its annotations and by what the user asks for.
+ * The specification of one run of a test method, derived from its annotations and the {@code cluster.*} options.
  *
- * @param settings what the cluster is started with
- * @param modes the networks that may be used
- * @param plan what a {@link ClusterProperty} has drawn or was given; null for other tests
- * @param rerun the class and the method, to run it again
- * @param stallBound the stall of the machine from which on the run says nothing
- * @param onStall what becomes of a run that had such a stall
+ * @param settings the settings of the cluster
+ * @param modes the network modes that may be used
+ * @param plan the generated or supplied plan of a {@link ClusterProperty}; null for other tests
+ * @param rerun builds the command that reruns the test
+ * @param stallBound the shortest host stall that invalidates the run
+ * @param onStall how an invalidated run is reported
  */
 record TestRunSpec(
         ClusterSettings settings,
@@ -45,7 +45,7 @@ record TestRunSpec(
     private static final String STALL_BOUND_OPTION = "cluster.stall-bound";
     private static final String ON_STALL_OPTION = "cluster.on-stall";
     private static final int MAX_DRAWS = 1_000;
-    /** How JUnit numbers the runs of a repeated or parameterized method or class. */
+    /** Matches the invocation number in the unique id of a repeated or parameterized method or class. */
     private static final Pattern INVOCATION_NUMBER = Pattern.compile("invocation:#(\\d+)]");
 
     static TestRunSpec of(ExtensionContext context) {
@@ -77,17 +77,17 @@ record TestRunSpec(
         return new TestRunSpec(settings, modes, plan, rerun, bound, onStall);
     }
 
-    /** The same with another plan and another folder. */
+    /** Returns a copy with another plan and its own directory. */
     TestRunSpec forShrinkAttempt(int number, FaultPlan attemptPlan) {
         return new TestRunSpec(settings.withSuffix("-try" + number), modes, attemptPlan, rerun, stallBound, onStall);
     }
 
-    /** What the user asks for under that name: a system property, or a configuration parameter of JUnit. */
+    /** Reads an option from a system property or JUnit configuration parameter. */
     static Optional<String> readOption(ExtensionContext context, String name) {
         return context.getConfigurationParameter(name).filter(text -> !text.isBlank());
     }
 
-    /** That of the method, of its class, or of a class around that. */
+    /** Finds the annotation on the method, its class or an enclosing class. */
     static ClusterTest findClusterTest(ExtensionContext context) {
         return AnnotationSupport.findAnnotation(context.getRequiredTestMethod(), ClusterTest.class)
                 .or(() -> AnnotationSupport.findAnnotation(
@@ -120,7 +120,7 @@ record TestRunSpec(
                 allowed, readOption(context, NETWORK_OPTION).orElse("auto"));
     }
 
-    /** The method and, for what runs several times, which of its runs this is, its classes' first. */
+    /** Returns the method name followed by any invocation numbers, with those of parameterized classes first. */
     private static String invocationName(ExtensionContext context, List<NetworkMode> modes) {
         Method method = context.getRequiredTestMethod();
         List<String> name = new ArrayList<>(List.of(method.getName()));
@@ -131,7 +131,7 @@ record TestRunSpec(
         return String.join("-", name);
     }
 
-    /** The number of the run of a method that runs several times, from 1. */
+    /** Returns the invocation number of a repeated method, starting at 1. */
     private static int invocationNumber(ExtensionContext context) {
         return INVOCATION_NUMBER
                 .matcher(context.getUniqueId())
@@ -151,7 +151,10 @@ record TestRunSpec(
         return generatePlan(settings.seed(), settings.initialNodeNames(), duration, kinds);
     }
 
-    /** The plan of that seed or, where chance left it without a fault, of the next that has one: a run without shows nothing. */
+    /**
+     * Generates the plan for {@code seed}. An empty plan tests nothing, so the following seeds are tried until a plan
+     * has a fault.
+     */
     static FaultPlan generatePlan(long seed, List<String> names, Duration duration, Set<FaultKind> kinds) {
         return LongStream.iterate(seed, each -> each + 1)
                 .limit(MAX_DRAWS)

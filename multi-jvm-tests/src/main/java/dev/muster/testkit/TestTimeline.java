@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What happened in one test, in the order of the test's clock: output of nodes, events, and what the kit did. Thread safe.
+ * Merges the output of nodes, their events and the kit's actions into one chronological log of a test. Thread safe.
  *
- * <p>Of the output it keeps the last {@link #MAX_OUTPUT_LINES} lines, of the rest the last {@link #MAX_EVENTS_AND_ACTIONS}; the beginning of
- * the text tells how many are left out.
+ * <p>It keeps the last {@link #MAX_OUTPUT_LINES} lines of output and the last {@link #MAX_EVENTS_AND_ACTIONS} other
+ * entries. The header of the text reports how many were dropped.
  */
 final class TestTimeline {
     static final int MAX_OUTPUT_LINES = 50_000;
     static final int MAX_EVENTS_AND_ACTIONS = 20_000;
-    /** As the source of what the kit did. */
+    /** The source name used for the kit's own actions. */
     static final String KIT_SOURCE = "kit";
 
     private static final Comparator<Entry> ORDER = (first, second) -> Long.signum(first.nanos() - second.nanos());
@@ -27,29 +27,26 @@ final class TestTimeline {
     private long droppedLines;
 
     /**
-     * One line.
+     * One line of the timeline.
      *
-     * @param nanos when
      * @param source a node's name, or {@link #KIT_SOURCE}
      */
     record Entry(long nanos, String source, String text) {}
 
-    /** A timeline whose times count from {@code beginNanos}. */
+    /** Creates a timeline whose times are shown relative to {@code beginNanos}. */
     TestTimeline(long beginNanos) {
         this.beginNanos = beginNanos;
     }
 
-    /** A node printed a line. */
     synchronized void addOutput(String node, long nanos, String text) {
         add(output, MAX_OUTPUT_LINES, new Entry(nanos, node, text));
     }
 
-    /** A node pushed an event. */
     synchronized void addEvent(ClusterEvent event) {
         add(eventsAndActions, MAX_EVENTS_AND_ACTIONS, new Entry(event.nanos(), event.node(), "* " + event.value()));
     }
 
-    /** The kit did something, or the test has a note to make. */
+    /** Adds an action of the kit or a note from the test. */
     synchronized void addAction(long nanos, String text) {
         add(eventsAndActions, MAX_EVENTS_AND_ACTIONS, new Entry(nanos, KIT_SOURCE, "> " + text));
     }
@@ -62,7 +59,7 @@ final class TestTimeline {
         entries.addLast(entry);
     }
 
-    /** All lines, by time; those of one instant in the order in which they came. */
+    /** Returns all lines in chronological order. The sort is stable. */
     synchronized String text() {
         List<Entry> all = new ArrayList<>(eventsAndActions);
         all.addAll(output);

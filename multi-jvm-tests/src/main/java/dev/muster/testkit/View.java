@@ -7,34 +7,34 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The members of the cluster as one node sees them.
+ * One node's view of the cluster membership.
  *
- * @param members by address, then by run
+ * @param members the members, ordered by address and then by uid
  */
 public record View(List<Seen> members) implements Serializable {
-    /** Copies the members. */
+    /** Creates a view with an immutable copy of {@code members}. */
     public View {
         members = List.copyOf(members);
     }
 
-    /** Whether failure detection reaches a member. */
+    /** Whether the failure detector considers a member reachable. */
     public enum Reach {
-        /** It does. */
+        /** The member is reachable. */
         REACHABLE,
-        /** It does not. */
+        /** The member is unreachable. */
         UNREACHABLE
     }
 
     /**
-     * One member.
+     * One member in a view.
      *
-     * @param address {@code host:port}
-     * @param run the address with the number that tells runs at it apart
-     * @param status where it stands in its life
-     * @param reach whether failure detection reaches it
+     * @param address the member's address, as {@code host:port}
+     * @param run the member's node id: its address plus the uid that distinguishes restarts at that address
+     * @param status the member's lifecycle status
+     * @param reach whether the failure detector considers the member reachable
      */
     public record Seen(String address, String run, Member.Status status, Reach reach) implements Serializable {
-        /** Such as {@code 127.0.0.1:25001 UP} or {@code 127.0.0.1:25001 UP unreachable}. */
+        /** Returns a line such as {@code 127.0.0.1:25001 UP} or {@code 127.0.0.1:25001 UP unreachable}. */
         @Override
         public String toString() {
             return address + " " + status + (reach == Reach.REACHABLE ? "" : " unreachable");
@@ -50,22 +50,22 @@ public record View(List<Seen> members) implements Serializable {
         return new Seen(member.node().address(), member.node().toString(), member.status(), reach);
     }
 
-    /** One line per member; see {@link Seen#toString}. */
+    /** Returns one line per member, in the format of {@link Seen#toString}. */
     public List<String> lines() {
         return members.stream().map(Seen::toString).toList();
     }
 
-    /** Whether the members are these and no others, all of them up and reachable. */
+    /** Returns whether this view contains exactly the given nodes, all up and reachable. */
     public boolean isExactly(Collection<ClusterNode> upAndReachable) {
         return lines().stream().sorted().toList().equals(expectedLines(upAndReachable));
     }
 
-    /** What {@link #lines} are, sorted, when all of {@code nodes} are up and reachable and nobody else is a member. */
+    /** Returns the sorted {@link #lines} of a view that contains exactly {@code nodes}, all up and reachable. */
     static List<String> expectedLines(Collection<ClusterNode> nodes) {
         return nodes.stream().map(node -> node.address() + " UP").sorted().toList();
     }
 
-    /** Whether the view of each observer {@link #isExactly is exactly} these members. */
+    /** Returns whether the view of every observer {@linkplain #isExactly is exactly} the given members. */
     static boolean allSeeExactly(Collection<ClusterNode> observers, Collection<ClusterNode> members) {
         return observers.stream()
                 .allMatch(node ->

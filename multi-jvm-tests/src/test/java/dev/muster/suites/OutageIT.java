@@ -23,8 +23,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a cluster of two, three or five nodes gives when some of it is lost: how long until all entities answer again, through each node that
- * is left. Prints the rows of the table in docs/operations/running.md, as {@code outage}.
+ * Measures how long a cluster of two, three or five nodes takes, after each kind of outage, until every remaining node
+ * gets replies from all entities again. It prints the rows of the table in docs/reference/benchmarks.md, each prefixed
+ * with {@code outage}.
  */
 @Tag("chaos")
 class OutageIT {
@@ -68,7 +69,7 @@ class OutageIT {
             report(cluster, "a process ends", untilServed(cluster, List.of(cluster.node("n1"))));
         }
 
-        /** As many as can be without being more than half. */
+        /** Cuts off the largest group that is not more than half of the nodes. */
         @Test
         void measures_recovery_from_a_one_minute_partition(Cluster cluster) {
             begin(cluster);
@@ -89,7 +90,7 @@ class OutageIT {
             report(cluster, "a cut of a minute, " + served.size() + " go on", seconds);
         }
 
-        /** For the others this is the same as a host that is lost: nobody answers, and nobody refuses. */
+        /** To the other nodes, a pause looks like a lost host: there are neither replies nor refused connections. */
         @Test
         void measures_recovery_from_a_30_second_pause(Cluster cluster) {
             begin(cluster);
@@ -126,7 +127,7 @@ class OutageIT {
             report(cluster, "two at once" + (isMajorityLeft ? "" : ", both started again"), seconds);
         }
 
-        /** What SQLite had not yet told the disk to keep is what stands in its log. */
+        /** Simulates the loss of unsynced data by deleting SQLite's write-ahead log. */
         @Test
         void measures_recovery_from_a_power_loss_on_all_nodes(Cluster cluster) throws IOException {
             begin(cluster);
@@ -167,7 +168,7 @@ class OutageIT {
             return node.isTerminated() ? 0 : node.members().size();
         }
 
-        /** How many seconds pass from now on until every node but the lost ones answers for all entities. */
+        /** Returns the seconds from now until every node except the lost ones gets replies from all entities. */
         private static double untilServed(Cluster cluster, List<ClusterNode> lost) {
             long sinceNanos = System.nanoTime();
             List<ClusterNode> left = new ArrayList<>(cluster.nodes());

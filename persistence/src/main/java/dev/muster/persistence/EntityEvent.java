@@ -5,15 +5,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One event of one entity, as an {@link EventLog} gives it; or a gap: the news that the events of the entity up to this sequence number
- * were deleted before they could be read.
+ * An event read from an {@link EventLog}, or a <em>gap</em>, which reports that the entity's events up to
+ * {@code sequenceNr} were deleted before they could be read. Check {@link #isGap} before calling {@link #event}.
  *
- * @param persistenceId the entity's type and id, with {@code |} between them
- * @param sequenceNr its number among the events of the entity, from 1; without a gap each is one higher than the one before, or more where the
- *     entity has stored answers between them
- * @param storedAt when it was stored, by the clock of the node that did
- * @param offset go on from here after a restart
- * @param event what happened; asking a gap for it fails, so that nobody passes over one without wanting to
+ * @param <V> the type of the event
+ * @param persistenceId the entity's type and id, separated by {@code |}
+ * @param sequenceNr the position in the entity's journal, starting at 1. It increases from event to event, and skips
+ *     the numbers of entries that are not events, such as stored replies
+ * @param storedAt when the event was stored, according to the clock of the writing node
+ * @param offset the offset from which to resume reading after this event
+ * @param event the event, or null for a gap
  */
 public record EntityEvent<V>(
         String persistenceId,
@@ -23,7 +24,7 @@ public record EntityEvent<V>(
         @Nullable V event) {
 
     /**
-     * What happened.
+     * Returns the event. This method throws for a gap, so that missing events cannot be skipped by accident.
      *
      * @throws IllegalStateException if this is a gap
      */
@@ -37,22 +38,28 @@ public record EntityEvent<V>(
         return event;
     }
 
-    /** Whether events are missing here. */
+    /** Returns whether this element stands for deleted events instead of containing an event. */
     public boolean isGap() {
         return event == null;
     }
 
-    /** The entity's id, without its type. */
+    /** Returns the entity's id without the type prefix. */
     public String entityId() {
         return persistenceId.substring(persistenceId.indexOf('|') + 1);
     }
 
-    /** The same each time the event comes, and no other has it: the entity and its number, as in {@code Order|17#3}. For those who must not count it twice. */
+    /**
+     * Returns a key for deduplication, such as {@code Order|17#3}. It consists of the persistence id and the sequence
+     * number, so it is unique to the event and the same on every redelivery.
+     */
     public String key() {
         return persistenceId + "#" + sequenceNr;
     }
 
-    /** The same with what a function makes of the event; a gap stays one. */
+    /**
+     * Returns a copy whose event is transformed by {@code function}. A gap remains a gap, and the function is not
+     * called for it.
+     */
     public <W> EntityEvent<W> map(Function<? super V, ? extends W> function) {
         return new EntityEvent<>(
                 persistenceId, sequenceNr, storedAt, offset, event == null ? null : function.apply(event));

@@ -6,35 +6,48 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Reads what all entities of a type have stored, to build views, reports and messages to others from it. Each journal of ours has one;
- * it is named by {@code event-log} in the journal's configuration.
+ * Streams the stored events of all entities of a type, for building projections, reports and messages to other systems.
+ * Both of Muster's journals provide an event log; the {@code event-log} key of the journal's configuration names its
+ * class.
  *
- * <p>What every log promises:
+ * <pre>{@code
+ * EventLog.of(system)
+ *     .events("Order", Slices.ALL, EventOffset.START)
+ *     .runForeach(event -> System.out.println(event.key()), system);
+ * }</pre>
+ *
+ * <p>Every event log gives these guarantees:
+ *
  * <ul>
- *   <li>The events of one entity come in the order of their sequence numbers, each after the one before it. Events of different
- *       entities come in an order that may be another when they are read again.
- *   <li>Every event comes at least once to a reader who goes on from the offset of the last event that it has dealt with. Some come again,
- *       be they old or new; their sequence numbers are not above the last one that the reader has had of the entity.
- *   <li>Events that are deleted before they were read show as a {@linkplain EntityEvent#isGap gap}. Deleting stored replies, messages and
- *       reminders causes no gap.
- *   <li>It is read no faster than the reader asks for more.
+ *   <li>The events of one entity arrive in the order of their sequence numbers. The order between different entities
+ *       may change from one read to the next.
+ *   <li>Delivery is at least once for a reader that resumes from the offset of the last event it has processed. Both
+ *       old and recent events may be redelivered. A duplicate has a sequence number no higher than the last one
+ *       received for that entity.
+ *   <li>Events that were deleted before they were read appear as a {@linkplain EntityEvent#isGap gap}. Deleting stored
+ *       replies, messages and reminders causes no gap.
+ *   <li>The stream applies back-pressure: the store is read only as fast as the reader consumes.
  * </ul>
  */
 public interface EventLog {
     /**
-     * The events of a type, and whatever is stored later: the stream does not end by itself. It fails when the store does, and when
-     * the offset is not one of this store; what wants to go on then starts it again from its last offset.
+     * Returns a live stream of the events of an entity type: first the stored events, then new ones as they are
+     * written. The stream never completes. It fails if the store fails, in which case you can restart it from the last
+     * processed offset, and it fails with {@link IllegalArgumentException} if the offset does not belong to this store.
      *
-     * @param entityType what stands before the {@code |} in persistence ids
+     * @param entityType the part of the persistence id before the {@code |}
+     * @param slices the slices to read; {@link Slices#ALL} selects all entities
+     * @param after the offset of the last processed event, or {@link EventOffset#START}
      */
     Source<EntityEvent<Object>, NotUsed> events(String entityType, Slices slices, EventOffset after);
 
     /**
-     * Returns the events of every {@code stripes}-th slice, beginning with slice {@code stripe}; otherwise like {@link #events}. Ids that
-     * differ only in their last digits have neighboring slices, so stripes divide them among readers more evenly than ranges do.
+     * Returns the events of every {@code stripes}-th slice, beginning with slice {@code stripe}; otherwise like
+     * {@link #events}. Ids that differ only in their last digits have neighboring slices, so stripes divide them among
+     * readers more evenly than ranges do.
      *
-     * @param stripe from 0 to {@code stripes - 1}
-     * @param stripes from 1 to 1024
+     * @param stripe the index of this reader, from 0 to {@code stripes - 1}
+     * @param stripes the number of readers, from 1 to 1024
      * @throws IllegalArgumentException if either is out of range
      */
     default Source<EntityEvent<Object>, NotUsed> stripe(String entityType, int stripe, int stripes, EventOffset after) {
@@ -43,9 +56,10 @@ public interface EventLog {
     }
 
     /**
-     * The log of the journal that an actor system uses by default.
+     * Returns the event log of the actor system's default journal.
      *
-     * @throws IllegalStateException if that journal has none
+     * @throws IllegalStateException if that journal has no {@code event-log} setting, or the configured class cannot be
+     *     instantiated
      */
     static EventLog of(ClassicActorSystemProvider system) {
         return EventLogExtension.of(system);

@@ -6,7 +6,7 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
-/** Finds the log of an actor system's journal, once. */
+/** The Pekko extension that creates and caches the {@link EventLog} of an actor system's journal. */
 record EventLogExtension(EventLog log) implements Extension {
     private static final Id ID = new Id();
 

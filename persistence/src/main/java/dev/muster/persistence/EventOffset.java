@@ -1,12 +1,13 @@
 package dev.muster.persistence;
 
 /**
- * How far a reader of an {@link EventLog} has come. Keep {@link #text} beside what the events were made into, best in the same
- * transaction, and go on from {@code new EventOffset(text)} after a restart.
+ * A reader's position in an {@link EventLog}. Store {@link #text} together with your projection, ideally in the same
+ * transaction, and resume from {@code new EventOffset(text)} after a restart.
  *
- * @param text understood by the store that made it alone, without line breaks; empty for the beginning
+ * @param text an opaque value without line breaks, valid only for the store that produced it; empty for the start of
+ *     the log
  */
 public record EventOffset(String text) {
-    /** Before the first event. */
+    /** The offset before the first event. */
     public static final EventOffset START = new EventOffset("");
 }

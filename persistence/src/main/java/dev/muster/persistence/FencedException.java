@@ -1,9 +1,11 @@
 package dev.muster.persistence;
 
 /**
- * The refusal of a write by a journal or state store that does not own the persistence id: it was recovered elsewhere since, which is also
- * what reading a durable state through Pekko's state store counts as, or the store was replaced by an older copy. Nothing of the write was
- * stored. The entity that wrote must stop; its new owner goes on.
+ * Thrown when a journal or state store rejects a write because the writer no longer owns the persistence id. Either the
+ * entity has been recovered elsewhere, or the store was replaced by an older copy. Reading a durable state directly
+ * through Pekko's state store also counts as a recovery.
+ *
+ * <p>No part of the write was stored. The entity that attempted it must stop, and the new owner continues.
  */
 public final class FencedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -13,11 +15,11 @@ public final class FencedException extends RuntimeException {
     private final long storedEpoch;
 
     /**
-     * Says who was refused and why.
+     * Creates the exception for a rejected write.
      *
-     * @param persistenceId the id that was written
-     * @param heldEpoch the epoch of the refused journal, 0 if it never recovered the id
-     * @param storedEpoch the epoch in the store: that of the journal that recovered the id last
+     * @param persistenceId the persistence id of the write
+     * @param heldEpoch the writer's epoch, or 0 if it never recovered the id
+     * @param storedEpoch the epoch in the store, which belongs to the most recent recovery
      */
     public FencedException(String persistenceId, long heldEpoch, long storedEpoch) {
         super("The write to [" + persistenceId + "] was rejected: this node holds epoch " + heldEpoch
@@ -29,17 +31,17 @@ public final class FencedException extends RuntimeException {
         this.storedEpoch = storedEpoch;
     }
 
-    /** The persistence id that was written. */
+    /** Returns the persistence id of the rejected write. */
     public String persistenceId() {
         return persistenceId;
     }
 
-    /** The epoch of the refused journal, 0 if it never recovered the id. */
+    /** Returns the writer's epoch, or 0 if it never recovered the id. */
     public long heldEpoch() {
         return heldEpoch;
     }
 
-    /** The epoch that is stored, other than the one held. */
+    /** Returns the epoch in the store, which differs from {@link #heldEpoch}. */
     public long storedEpoch() {
         return storedEpoch;
     }

@@ -7,7 +7,10 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
-/** Counters of the journal and the state store of one actor system, since its start. Any thread may read and raise them. */
+/**
+ * Metrics of the journal and the state store of one actor system. Counters start at zero when the system starts.
+ * Applications use the accessors; the {@code count} and {@code record} methods are for store plugins. Thread safe.
+ */
 public final class JournalMetrics implements Extension {
     private static final Id ID = new Id();
 
@@ -23,83 +26,102 @@ public final class JournalMetrics implements Extension {
 
     private JournalMetrics() {}
 
-    /** The counters of an actor system, classic or typed. */
+    /** Returns the metrics of a classic or typed actor system. */
     public static JournalMetrics of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }
 
-    /** Events that were stored and acknowledged. */
+    /** Returns the number of events that were stored and acknowledged. */
     public long writtenEvents() {
         return writtenEvents.sum();
     }
 
-    /** States that were stored or deleted, and acknowledged. */
+    /** Returns the number of acknowledged writes and deletions of durable states. */
     public long writtenStates() {
         return writtenStates.sum();
     }
 
-    /** Writes and deletions refused because another node had taken the fence, or had written in between. */
+    /**
+     * Returns the number of writes and deletions that failed with {@link FencedException} or
+     * {@link RevisionConflictException}.
+     */
     public long fencedWrites() {
         return fencedWrites.sum();
     }
 
-    /** Writes and deletions that failed for another reason: store busy, full, broken or overloaded. */
+    /**
+     * Returns the number of writes and deletions that failed for any other reason, such as a locked, full, damaged or
+     * overloaded store.
+     */
     public long failedWrites() {
         return failedWrites.sum();
     }
 
-    /** Writes rejected because an event or a state could not be serialized. */
+    /** Returns the number of writes that were rejected because an event or a state could not be serialized. */
     public long rejectedWrites() {
         return rejectedWrites.sum();
     }
 
-    /** Writes and deletions of which the store did not say in time what became of them, so that it was asked. */
+    /**
+     * Returns how often a write or deletion had an unknown outcome, typically after a timeout, and was retried to
+     * determine it.
+     */
     public long unclearWrites() {
         return unclearWrites.sum();
     }
 
-    /** Returns how far this node's clock is ahead of the store's servers; negative if it is behind, and zero within half a second. */
+    /**
+     * Returns how far this node's clock is ahead of the store's servers; negative if it is behind, and zero within half
+     * a second.
+     */
     public Duration clockSkew() {
         return clockSkew;
     }
 
-    /** Records the latest measurement; for stores. */
+    /** Records the latest measurement of {@link #clockSkew}. Called by store plugins. */
     public void recordClockSkew(Duration skew) {
         clockSkew = skew;
     }
 
-    /** Entities whose events are written from here, each of which the journal remembers while it is in memory. */
+    /**
+     * Returns the number of entities for which this node's journal currently holds writer state. An entity counts from
+     * its recovery until it stops.
+     */
     public long writers() {
         return writers.sum();
     }
 
-    /** Counts entities that came into memory, or those that left it as less than none; for journals. */
+    /**
+     * Adjusts {@link #writers}. Called by journals.
+     *
+     * @param delta positive when entities are activated, negative when they stop
+     */
     public void countWriters(int delta) {
         writers.add(delta);
     }
 
-    /** Counts acknowledged events; for journals. */
+    /** Adds to {@link #writtenEvents}. Called by journals. */
     public void countWritten(long events) {
         writtenEvents.add(events);
     }
 
-    /** Counts one acknowledged state; for state stores. */
+    /** Increments {@link #writtenStates}. Called by state stores. */
     public void countWrittenState() {
         writtenStates.increment();
     }
 
-    /** Counts one write that did not succeed, by its cause; for journals and state stores. */
+    /** Increments {@link #fencedWrites} or {@link #failedWrites}, depending on the cause. Called by store plugins. */
     public void countFailure(Throwable cause) {
         boolean isConflict = cause instanceof FencedException || cause instanceof RevisionConflictException;
         (isConflict ? fencedWrites : failedWrites).increment();
     }
 
-    /** Counts one write with something that could not be serialized; for journals and state stores. */
+    /** Increments {@link #rejectedWrites}. Called by store plugins. */
     public void countRejected() {
         rejectedWrites.increment();
     }
 
-    /** Counts one write of which the store has to be asked what became of it. */
+    /** Increments {@link #unclearWrites}. Called by store plugins. */
     public void countUnclear() {
         unclearWrites.increment();
     }

@@ -1,8 +1,10 @@
 package dev.muster.persistence;
 
 /**
- * The refusal of a state whose revision does not follow the one stored: somebody else has written in between, or the same write was
- * stored before. Nothing of the write was stored. The entity that wrote must stop and read its state again.
+ * Thrown when a state store rejects a write because its revision is not the stored revision plus one. Either another
+ * writer has written in the meantime, or the same write was already stored.
+ *
+ * <p>No part of the write was stored. The entity that attempted it must stop and recover its state.
  */
 public final class RevisionConflictException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -12,11 +14,11 @@ public final class RevisionConflictException extends RuntimeException {
     private final long storedRevision;
 
     /**
-     * Says who was refused and why.
+     * Creates the exception for a rejected write.
      *
-     * @param persistenceId the id that was written
-     * @param revision the revision that the write would have had
-     * @param storedRevision the revision in the store, 0 if it has none
+     * @param persistenceId the persistence id of the write
+     * @param revision the revision that the write tried to store
+     * @param storedRevision the revision in the store, or 0 if there is none
      */
     public RevisionConflictException(String persistenceId, long revision, long storedRevision) {
         super("The write of revision " + revision + " to [" + persistenceId + "] was rejected: the store has revision "
@@ -26,17 +28,17 @@ public final class RevisionConflictException extends RuntimeException {
         this.storedRevision = storedRevision;
     }
 
-    /** The persistence id that was written. */
+    /** Returns the persistence id of the rejected write. */
     public String persistenceId() {
         return persistenceId;
     }
 
-    /** The revision that the write would have had. */
+    /** Returns the revision that the write tried to store. */
     public long revision() {
         return revision;
     }
 
-    /** The revision in the store, 0 if it has none. */
+    /** Returns the revision in the store, or 0 if there is none. */
     public long storedRevision() {
         return storedRevision;
     }

@@ -1,20 +1,24 @@
 package dev.muster.persistence;
 
 /**
- * Some of the 1024 slices into which entities are divided by their persistence id, so that several readers can share the events of
- * one type. The slice of an id never changes, and is the one that Pekko gives it.
+ * An inclusive range of slices. Persistence ids are hashed to 1024 slices so that several readers can divide the events
+ * of one entity type among themselves. The slice of an id never changes, and equals the slice that Pekko assigns to it.
  *
- * @param first the lowest, from 0
- * @param last the highest, to 1023
+ * @param first the lowest slice, at least 0
+ * @param last the highest slice, at most 1023
  */
 public record Slices(int first, int last) {
-    /** How many there are. */
+    /** The total number of slices. */
     public static final int COUNT = 1024;
 
-    /** All of them. */
+    /** The range that contains every slice. */
     public static final Slices ALL = new Slices(0, COUNT - 1);
 
-    /** Checks that there is at least one. */
+    /**
+     * Validates the range.
+     *
+     * @throws IllegalArgumentException unless {@code 0 <= first <= last <= 1023}
+     */
     public Slices {
         if (first < 0 || last >= COUNT || first > last) {
             throw new IllegalArgumentException(
@@ -23,10 +27,12 @@ public record Slices(int first, int last) {
     }
 
     /**
-     * The share of one of several readers: all shares together are all slices, and none is in two.
+     * Returns the range for one of several parallel readers. The ranges of all readers are disjoint and together cover
+     * every slice.
      *
-     * @param reader from 0 to {@code readers - 1}
-     * @param readers from 1 to 1024
+     * @param reader the index of the reader, from 0 to {@code readers - 1}
+     * @param readers the number of readers, from 1 to 1024
+     * @throws IllegalArgumentException if either argument is out of range
      */
     public static Slices share(int reader, int readers) {
         if (readers < 1 || readers > COUNT || reader < 0 || reader >= readers) {
@@ -36,7 +42,7 @@ public record Slices(int first, int last) {
         return new Slices(COUNT * reader / readers, COUNT * (reader + 1) / readers - 1);
     }
 
-    /** The slice of a persistence id. */
+    /** Returns the slice of a persistence id, from 0 to 1023. */
     public static int of(String persistenceId) {
         return Math.abs(persistenceId.hashCode() % COUNT);
     }

@@ -1,21 +1,21 @@
 package dev.muster.persistence;
 
 /**
- * Why a store does not take writes.
+ * A problem that prevents a store from accepting writes, as reported by {@link StoreHealth}.
  *
- * @param kind for programs
- * @param sentence for people: what, why, and what to do
+ * @param kind the machine-readable category
+ * @param sentence a description for operators, with the cause and the remedy
  */
 public record StoreFault(Kind kind, String sentence) {
-    /** What is the matter. All but {@link #DAMAGED} end by themselves when their cause does. */
+    /** The category of a fault. Every fault except {@link #DAMAGED} clears automatically once its cause is gone. */
     public enum Kind {
-        /** Another process holds the lock that writers take turns with, and does not give it back. */
+        /** Another process holds the store's write lock and does not release it. */
         LOCKED,
-        /** There is no room left on the disk. */
+        /** The disk is full. */
         FULL,
         /** Stored data is unreadable, or acknowledged writes are missing. Lasts until the node is restarted. */
         DAMAGED,
-        /** It cannot be reached, or refuses to work. */
+        /** The store is unreachable or rejects requests. */
         UNAVAILABLE
     }
 }

@@ -10,8 +10,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
- * Whether the stores of one actor system take writes. A store that failed looks by itself whether it works again, so that a node which
- * gets no requests because of its fault comes back. Thread safe.
+ * Reports whether the stores of one actor system accept writes. A failed store checks for recovery in the background,
+ * so a node becomes healthy again even if the fault has stopped all traffic to it. Thread safe.
  */
 public final class StoreHealth implements Extension {
     private static final Id ID = new Id();
@@ -20,12 +20,12 @@ public final class StoreHealth implements Extension {
 
     private StoreHealth() {}
 
-    /** That of an actor system, classic or typed. */
+    /** Returns the store health of a classic or typed actor system. */
     public static StoreHealth of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }
 
-    /** What is wrong now; empty while all is well. Does not wait for anything. */
+    /** Returns the current faults, or an empty list if all stores are healthy. Does not wait for the stores. */
     public List<StoreFault> faults() {
         return faultSuppliers.stream()
                 .map(Supplier::get)
@@ -34,7 +34,12 @@ public final class StoreHealth implements Extension {
                 .toList();
     }
 
-    /** Adds a store; for stores. */
+    /**
+     * Registers a store. Called by store plugins.
+     *
+     * @param faultSupplier returns the store's current fault, if any. It runs on the thread that calls {@link #faults}
+     *     and must not block
+     */
     public void watch(Supplier<Optional<StoreFault>> faultSupplier) {
         faultSuppliers.add(faultSupplier);
     }

@@ -3,19 +3,27 @@ package dev.muster.runtime;
 import java.time.Duration;
 
 /**
- * How quickly members act on what they know of each other. How quickly they notice that one is silent is SWIM's, see
- * {@code muster.swim} in membership's {@code reference.conf}; when it is downed, see {@code muster.downing} there.
+ * The timings of Pekko's membership protocol. A node takes them from its {@link Profile}, and the corresponding
+ * {@code pekko.cluster} settings in {@code application.conf} override them.
  *
- * @param gossipInterval how often members exchange their view, and how often the leader acts on it
- * @param heartbeatInterval how often Pekko's own heartbeats try the direct link to a neighbor; shorter than
+ * <p>These timings control how quickly membership changes spread. Failure detection is configured under
+ * {@code muster.swim}, and downing under {@code muster.downing}.
+ *
+ * @param gossipInterval how often members exchange their membership state, and how often the leader acts on it
+ * @param heartbeatInterval how often Pekko sends a heartbeat over the direct link to a neighbor; must be shorter than
  *     {@code acceptablePause}
- * @param acceptablePause how long these may be missing before the direct link is in doubt; longer than the longest garbage
- *     collection and scheduling pause to be expected
- * @param seedTimeout how long to wait for the answer of a member before another is asked to let this node join
+ * @param acceptablePause how long heartbeats may be missing before the direct link is suspected; should exceed the
+ *     longest expected garbage collection or scheduling pause
+ * @param seedTimeout how long a joining node waits for a member's reply before it tries another member
  */
 public record ClusterTimings(
         Duration gossipInterval, Duration heartbeatInterval, Duration acceptablePause, Duration seedTimeout) {
-    /** Checks every value and their order. */
+    /**
+     * Validates the timings.
+     *
+     * @throws IllegalArgumentException if a duration is not positive, or {@code acceptablePause} is not longer than
+     *     {@code heartbeatInterval}
+     */
     public ClusterTimings {
         requirePositive("gossipInterval", gossipInterval);
         requirePositive("heartbeatInterval", heartbeatInterval);
@@ -23,13 +31,19 @@ public record ClusterTimings(
         requireLonger("acceptablePause", acceptablePause, "heartbeatInterval", heartbeatInterval);
     }
 
-    /** For members on one machine. */
+    /**
+     * Returns the timings for nodes on one machine: gossip every 50 ms, a heartbeat every 300 ms, an acceptable pause
+     * of 2 s and a seed timeout of 2 s.
+     */
     public static ClusterTimings local() {
         return new ClusterTimings(
                 Duration.ofMillis(50), Duration.ofMillis(300), Duration.ofSeconds(2), Duration.ofSeconds(2));
     }
 
-    /** For members on one local network. */
+    /**
+     * Returns the timings for nodes on a local network: gossip every 200 ms, a heartbeat every 500 ms, an acceptable
+     * pause of 3 s and a seed timeout of 5 s.
+     */
     public static ClusterTimings lan() {
         return new ClusterTimings(
                 Duration.ofMillis(200), Duration.ofMillis(500), Duration.ofSeconds(3), Duration.ofSeconds(5));

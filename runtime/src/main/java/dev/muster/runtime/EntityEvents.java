@@ -9,7 +9,8 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The events of one entity type, to build views, reports and messages to others from them.
+ * A query over the stored events of all entities of one type, for building projections, reports and integrations.
+ * Obtain it from {@link Node#eventsOf}.
  *
  * <pre>{@code
  * EventOffset known = new EventOffset(table.offset());          // EventOffset.START at first
@@ -18,14 +19,16 @@ import org.apache.pekko.stream.javadsl.Source;
  *         node.system());
  * }</pre>
  *
- * <p>The stream runs on Pekko's default dispatcher, as the journal does. Give a stage that blocks its own dispatcher with {@code
- * ActorAttributes.dispatcher}, or use a consumer, which has its own threads.
+ * <p>The stream runs on Pekko's default dispatcher, which the journal also uses. Give a blocking stage its own
+ * dispatcher with {@code ActorAttributes.dispatcher}, or use a consumer, which has its own threads.
  *
- * <p>Each event comes at least once, those of one entity in their order; {@link EventLog} has all promises. In the transaction that keeps what
- * you make of an event, keep its offset and its sequence number, and pass over events of the entity that are not above that: so each counts
- * once. Immutable.
+ * <p>Each event is delivered at least once, and the events of one entity arrive in order; {@link EventLog} lists all
+ * guarantees. To process each event exactly once, store its offset and sequence number in the same transaction as your
+ * result, and skip any event whose sequence number is not above the one stored for its entity.
  *
- * @param <V> the events
+ * <p>This class is immutable.
+ *
+ * @param <V> the event type
  */
 public final class EntityEvents<V> {
     private final EventLog log;
@@ -40,7 +43,11 @@ public final class EntityEvents<V> {
         this.slices = slices;
     }
 
-    /** Those of some entities only, so that several readers can share the work: {@code in(Slices.share(0, 3))}. */
+    /**
+     * Returns a query that is restricted to the entities in the given slices, so that several readers can divide the
+     * work. For example, {@code in(Slices.share(0, 3))} selects the first of three parts. By default, a query covers
+     * all slices.
+     */
     public EntityEvents<V> in(Slices selectedSlices) {
         return new EntityEvents<>(log, sharding, type, selectedSlices);
     }
@@ -49,7 +56,7 @@ public final class EntityEvents<V> {
      * Returns the events stored after {@code offset}, including future ones; the stream ends only when it fails. Stored
      * replies, messages and reminders are left out, and deleting them causes no {@linkplain EntityEvent#isGap gap}.
      */
-    @SuppressWarnings("unchecked") // the protocol of an entity type with events V decodes nothing else
+    @SuppressWarnings("unchecked") // the protocol of an entity type with events V decodes only values of V
     public Source<EntityEvent<V>, NotUsed> after(EventOffset offset) {
         return log.events(sharding.storedName(type), slices, offset)
                 .filter(stored -> stored.isGap() || sharding.isStoredEvent(stored.event()))

@@ -60,8 +60,11 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * One member of a cluster: entities, replicated data, membership and a small web server, started by one call and closed by
- * another. Thread safe.
+ * A running member of a Muster cluster, and the entry point to its entities, replicated data, locks and membership. A
+ * node owns an actor system and, optionally, a small web server.
+ *
+ * <p>Configure a node with {@link #named}, start it with {@link Builder#start} or {@link Builder#startOrExit}, and stop
+ * it with {@link #close}:
  *
  * <pre>{@code
  * try (Node node = Node.named("demo").seeds("127.0.0.1:17355").entity(Counter.class, Counter::new).start()) {
@@ -69,6 +72,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *     node.counters().get("clicks").increment();
  * }
  * }</pre>
+ *
+ * <p>A node that has stopped cannot be restarted; start a new one instead. This class is thread safe.
  */
 public final class Node implements AutoCloseable {
     private final NodeComponents components;
@@ -78,78 +83,126 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Begins a node of the cluster {@code clusterName}.
+     * Returns a builder for a node of the given cluster.
      *
-     * @param clusterName only nodes of one name join each other: 1 to 64 letters, digits, dots, dashes
+     * @param clusterName the name of the cluster, 1 to 64 letters, digits, dots, dashes or underscores; only nodes with
+     *     the same name join each other
      */
     public static Builder named(String clusterName) {
         return new Builder(clusterName);
     }
 
     /**
-     * A reference to one entity, wherever it lives.
+     * Returns a reference through which to send requests to an entity, on whichever node it runs. This call does not
+     * activate the entity; the first request does.
      *
-     * @throws IllegalArgumentException if this node was not started with the type, or the id is not usable
+     * @param type an entity class that was registered with {@link Builder#entity}
+     * @param id the entity's id, 1 byte to 1 KiB in UTF-8
+     * @throws IllegalArgumentException if the type is not registered, or the id is empty, too long or not valid Unicode
      */
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
         return components.sharding().entity(type, id);
     }
 
-    /** The node that hosts an entity or would host it; empty if its shard has no host yet. Does not start the entity. */
+    /**
+     * Looks up the node that owns an entity's shard, without activating the entity.
+     *
+     * @return a stage that completes with the owner, or with an empty value if the shard has not been allocated yet; it
+     *     fails if the cluster does not reply within three seconds
+     * @throws IllegalArgumentException if the type is not registered, or the id is invalid
+     */
     public CompletionStage<Optional<NodeId>> where(Class<?> type, String id) {
         return components.sharding().where(type, id);
     }
 
-    /** The entities of a type that get the most messages on this node, hottest first; see {@link Sharding#hot}. */
+    /**
+     * Returns up to 128 entities of a type that receive the most messages on this node, busiest first. The rates are
+     * estimated by sampling; see {@link Sharding#hot}.
+     *
+     * @throws IllegalArgumentException if the type is not registered
+     */
     public List<HotEntity> hot(Class<?> type) {
         return components.sharding().hot(type);
     }
 
-    /** The entities of a type on this node whose stored messages wait for their answers; see {@link Sharding#unanswered}. */
+    /**
+     * Returns up to 128 entities of a type on this node that have unanswered messages in their outbox, longest wait
+     * first. See {@link Sharding#unanswered}.
+     *
+     * @throws IllegalArgumentException if the type is not registered
+     */
     public List<UnansweredMessages> unanswered(Class<?> type) {
         return components.sharding().unanswered(type);
     }
 
-    /** The workflows of a type that are stuck on this node, by their ids; see {@link Sharding#stuck}. */
+    /**
+     * Returns the stuck workflows of a type whose last attempt ran on this node, keyed by workflow id. See
+     * {@link Sharding#stuck} for the limits of this list.
+     *
+     * @throws IllegalArgumentException if the type is not registered
+     */
     public SortedMap<String, WorkflowStatus> stuck(Class<? extends Workflow<?, ?>> type) {
         return components.sharding().stuck(type);
     }
 
-    /** The shards of a type as this node sees them: owners, entities, rates, hand-offs under way. */
+    /**
+     * Returns this node's view of the shards of an entity type, ordered by shard number. Each entry has the shard's
+     * owner, entity count, message rate and any hand-off in progress.
+     *
+     * @throws IllegalArgumentException if the type is not registered
+     */
     public List<ShardView> shards(Class<?> type) {
         return components.sharding().shards(type);
     }
 
-    /** What all entities of a type have stored, wherever they live, to build views from it; see {@link EntityEvents}. */
+    /**
+     * Returns a query over the stored events of all entities of a type, across the cluster. Use it to build a
+     * projection whose offset you manage yourself; a {@linkplain Builder#consumer(String, Class, Sql) consumer} manages
+     * the offset for you.
+     */
     public <E extends EventSourcedEntity<E, S, V>, S, V> EntityEvents<V> eventsOf(Class<E> type) {
         return new EntityEvents<>(EventLog.of(components.system()), components.sharding(), type, Slices.ALL);
     }
 
     /**
-     * A consumer of events, to pause it, set it back, or see how it is doing, wherever its shares are.
+     * Returns a handle with which to pause, rewind or monitor an event consumer. The handle covers all shares of the
+     * consumer, on whichever nodes they run.
      *
-     * @throws IllegalArgumentException if this node was not started with it
+     * @param name the name under which the consumer was registered with the builder
+     * @throws IllegalArgumentException if this node has no consumer with that name
      */
     public EventConsumer consumer(String name) {
         return components.consumers().getConsumer(this, name);
     }
 
-    /** Locks and semaphores with fencing tokens. Needs {@link Builder#coordination}. */
+    /**
+     * Returns the cluster-wide locks and semaphores, which issue fencing tokens.
+     *
+     * @throws IllegalStateException if the node was started without {@link Builder#coordination}
+     */
     public Locks locks() {
         return coordination().locks();
     }
 
-    /** Stored values with compare-and-set. Needs {@link Builder#coordination}. */
+    /**
+     * Returns the cluster-wide cells, which are stored values that support compare-and-set.
+     *
+     * @throws IllegalStateException if the node was started without {@link Builder#coordination}
+     */
     public Cells cells() {
         return coordination().cells();
     }
 
     /**
-     * Runs a subject on exactly one of the nodes that call this with the same name, and starts it again when it fails or its node goes. Returns at once.
-     * Needs {@link Builder#coordination}.
+     * Enters this node in a leader election. Of all nodes that call this method with the same name, one at a time runs
+     * {@code subject}. The subject is started again if it fails, and on another candidate if the leader leaves or dies.
+     * This method returns immediately.
      *
-     * @param name 1 to 200 characters
-     * @throws IllegalStateException if this node is a candidate for that name already, or stops
+     * @param name the name of the election, 1 to 200 characters
+     * @param subject the work to run while this node is the leader; it is started and closed on a dedicated thread
+     * @return this node's candidacy; close it to resign
+     * @throws IllegalStateException if this node is already a candidate for that name, is shutting down, or was started
+     *     without {@link Builder#coordination}
      */
     public Leadership lead(String name, Leadership.Subject subject) {
         return coordination().lead(name, subject);
@@ -165,120 +218,170 @@ public final class Node implements AutoCloseable {
         return coordination;
     }
 
-    /** Replicated counters: written here at once, seen elsewhere soon. */
+    /**
+     * Returns the replicated counters. Like all replicated data (CRDTs), a counter is updated locally at once, and the
+     * update reaches the other members asynchronously.
+     */
     public Counters counters() {
         return components.crdts().counters();
     }
 
-    /** Replicated sets. */
+    /** Returns the replicated sets, which any member can change without coordination. */
     public Sets sets() {
         return components.crdts().sets();
     }
 
-    /** Replicated registers. */
+    /** Returns the replicated registers, each of which holds a value that any member can overwrite. */
     public Registers registers() {
         return components.crdts().registers();
     }
 
     /**
-     * Ends when enough members have all the replicated data that this node has written so far; fails with {@link
-     * dev.muster.crdt.LevelNotReached} if they do not say so in time.
+     * Waits asynchronously until this node's earlier writes to replicated data have reached enough members.
+     *
+     * @param level how many members must have the writes; {@link Level#STORED} waits until writes to
+     *     {@linkplain Builder#durableKeys durable keys} are in the store
+     * @param timeout how long to wait; positive and at most 100 days
+     * @return a stage that completes when the level is reached; it fails with {@link dev.muster.crdt.LevelNotReached}
+     *     on timeout, or immediately if the cluster has too few members
+     * @throws IllegalStateException if the level is {@code STORED} and this node has no durable keys
      */
     public CompletionStage<Void> flush(Level level, Duration timeout) {
         return components.crdts().flush(level, timeout);
     }
 
     /**
-     * Ends when this node has seen all that a session has seen elsewhere, so that what is written then is written over it; see {@link
-     * dev.muster.crdt.Crdts#catchUp}.
+     * Waits asynchronously until this node has all replicated data that a session has seen on other nodes. Afterward,
+     * reads on this node are at least as recent as the session's, and writes supersede what the session has seen. See
+     * {@link dev.muster.crdt.Crdts#catchUp}.
+     *
+     * @param token the session's token, which may come from any node
+     * @param timeout how long to wait; positive and at most 100 days
+     * @return a stage that completes when this node has caught up; it fails with {@link dev.muster.crdt.NotCaughtUp} on
+     *     timeout, or immediately if the missing data is lost
      */
     public CompletionStage<Void> catchUp(SessionToken token, Duration timeout) {
         return components.crdts().catchUp(token, timeout);
     }
 
-    /** Replicated flags. */
+    /** Returns the replicated Boolean flags. */
     public Flags flags() {
         return components.crdts().flags();
     }
 
-    /** Replicated maps, whose values are replicated counters, sets, registers, flags and maps. */
+    /** Returns the replicated maps, whose values are replicated counters, sets, registers, flags or nested maps. */
     public Maps maps() {
         return components.crdts().maps();
     }
 
-    /** Replicated counters that never fall below zero. */
+    /** Returns the replicated counters that never fall below zero. */
     public BoundedCounters boundedCounters() {
         return components.crdts().boundedCounters();
     }
 
-    /** Who is present on one topic. */
+    /**
+     * Returns the cluster-wide presence of a topic, which tracks sessions such as those of the users in a chat room.
+     * Keep the returned object if you read it often, because it caches the decoded sessions.
+     *
+     * @param topic the name of the topic, 1 byte to 1 KiB in UTF-8
+     * @throws IllegalArgumentException if the name is empty or too long
+     */
     public Presence presence(String topic) {
         return components.crdts().presence(topic);
     }
 
-    /** The cluster as this node sees it. */
+    /** Returns this node's view of the cluster: its members, their health, and membership events. */
     public Membership membership() {
         return components.membership();
     }
 
-    /** This node as a member. */
+    /** Returns a snapshot of this node's own membership record, with its address, status and roles. */
     public Member self() {
         return components.membership().self();
     }
 
-    /** What has happened on this node; applications may record, too. */
+    /**
+     * Returns the in-memory log of recent events on this node, such as membership changes and shard moves. The
+     * application may record its own events in it.
+     */
     public Timeline timeline() {
         return components.recorder().timeline();
     }
 
-    /** Conditions under which {@code /ready} says so; applications may add their own. */
+    /** Returns the checks that decide the response of {@code /ready}. The application may add its own. */
     public Readiness readiness() {
         return components.readiness();
     }
 
-    /** What the node was started with. */
+    /** Returns the effective settings of this node, merged from all sources at startup. */
     public NodeSettings settings() {
         return components.settings();
     }
 
-    /** The actor system underneath, for what Muster does not cover. Stop the node by {@link #close}, not through this. */
+    /**
+     * Returns the underlying Pekko actor system, for features that Muster does not cover. Do not terminate it directly;
+     * call {@link #close}.
+     */
     public ActorSystem<?> system() {
         return components.system();
     }
 
     /**
-     * Where the node serves its pages.
+     * Returns the base URI of the node's web server, with the port that was actually bound.
      *
-     * @throws IllegalStateException if it serves none, as neither {@code web} nor {@code muster.web-port} was set
+     * @throws IllegalStateException if the node has no web server, because neither {@link Builder#web(int)} nor
+     *     {@code muster.web-port} enabled it
      */
     public URI webAddress() {
         return components.pages().address();
     }
 
     /**
-     * The pages of this node, for a web server of the application to serve, whether or not the node has a server of its own. They are closed before the
-     * node leaves.
+     * Returns this node's HTTP routes in a form that the application's own web server can serve. This works whether or
+     * not the node's built-in server is enabled. Every call returns the same instance, which is closed before the node
+     * leaves the cluster.
      */
     public Pages pages() {
         return components.pages().getOrCreateEmbeddedPages(this);
     }
 
-    /** What the node counts and measures, as {@code /metrics} shows it. */
+    /** Returns the current values of the node's metrics, the same ones that {@code /metrics} exposes. */
     public List<Metric> metrics() {
         return NodeMetrics.read(components);
     }
 
     /**
-     * Has {@code resource}, such as the application's own server, closed before the node begins to leave, by {@link #close} or as the JVM ends. So what it
-     * is still doing gets its answers. The last one added is closed first; none may close the node. Together they have twenty seconds.
+     * Registers a resource to close before the node begins to leave the cluster. Use this for a source of requests,
+     * such as the application's HTTP server, so that its requests in progress can still reach their entities:
+     *
+     * <pre>{@code
+     * node.closeFirst(() -> server.stop(5));
+     * }</pre>
+     *
+     * <p>The resources are closed when {@link #close} is called or the JVM shuts down, in reverse order of registration
+     * and on a dedicated thread. Together they have 20 seconds, after which the shutdown continues without them. An
+     * exception from one of them is logged. A resource that is registered after the shutdown has begun is closed by the
+     * calling thread.
+     *
+     * @param resource the resource to close; it must not close this node
      */
     public void closeFirst(AutoCloseable resource) {
         components.shutdown().closeFirst(resource);
     }
 
     /**
-     * Lets its {@linkplain #closeFirst callers} and pages finish. Then hands the entities over, leaves the cluster and stops, within 25
-     * seconds. Any thread may call this, also a shutdown hook; each call returns once the node has stopped.
+     * Shuts the node down gracefully and blocks until it has stopped. The shutdown has two phases:
+     *
+     * <ol>
+     *   <li>The node reports that it is not ready, closes the resources registered with {@link #closeFirst}, and lets
+     *       its web server finish the requests in progress. This phase is limited to 20 seconds.
+     *   <li>The node hands its shards off to other members, leaves the cluster and terminates its actor system. This
+     *       phase is limited to another 24 seconds. If the node has not left after 18 of them, the actor system is
+     *       terminated anyway.
+     * </ol>
+     *
+     * <p>A shutdown normally takes one or two seconds. This method is idempotent and may be called from any thread,
+     * including a JVM shutdown hook.
      */
     @Override
     public void close() {
@@ -289,7 +392,24 @@ public final class Node implements AutoCloseable {
         return components.sharding();
     }
 
-    /** Collects what a node is started with. What is not set here comes from the other sources: see {@link NodeSettings}. */
+    /**
+     * Configures and starts a {@link Node}. Obtain a builder from {@link Node#named}.
+     *
+     * <pre>{@code
+     * Node node = Node.named("shop")
+     *         .port(7355)
+     *         .seeds("127.0.0.1:7355", "127.0.0.1:7356", "127.0.0.1:7357")
+     *         .entity(Cart.class, Cart::new)
+     *         .web(8080)
+     *         .startOrExit();
+     * }</pre>
+     *
+     * <p>Most methods set a {@code muster.*} configuration key. A value that is set here takes precedence over system
+     * properties, {@code application.conf} and environment variables; see {@link NodeSettings}. Settings are validated
+     * when the node starts, so an invalid value causes a {@link StartFailure} then.
+     *
+     * <p>A builder is not thread safe.
+     */
     public static final class Builder {
         private NodeDeclarations declarations;
 
@@ -298,68 +418,108 @@ public final class Node implements AutoCloseable {
                     NodeDeclarations.empty().withSettings(Collections.singletonMap("muster.cluster-name", clusterName));
         }
 
-        /** The address to be known by, and to listen at unless {@link #bind} says another. */
+        /**
+         * Sets the address or host name at which other nodes reach this one. The node also listens on it unless
+         * {@link #bind} is used. The default is 127.0.0.1; also set by {@code muster.host}.
+         *
+         * <p>An address beyond loopback requires {@link #tls} or {@link #insecure}.
+         */
         public Builder host(String host) {
             return set("muster.host", host);
         }
 
-        /** The port for members; 0 takes a free one. */
+        /**
+         * Sets the port at which other nodes reach this one, 0 to 65535. The default, 0, picks a free port; also set by
+         * {@code muster.port}.
+         */
         public Builder port(int port) {
             return set("muster.port", port);
         }
 
         /**
-         * The address and the port at which the node listens, where they are not those by which the others know it: behind a
-         * translation of addresses, in a container, behind a proxy.
+         * Sets the address and port to listen on, if they differ from the advertised {@link #host} and {@link #port}.
+         * Use this behind NAT or a proxy, or in a container. Also set by {@code muster.bind-host} and
+         * {@code muster.bind-port}.
          *
-         * @param host an address of this machine, or 0.0.0.0 for all; beyond loopback it needs {@link #tls} or
-         *     {@link #insecure}
-         * @param port 1 to 65535, or 0 if {@link #port} is 0 as well; -1 stands for {@link #port}
+         * @param host an address of this machine, or 0.0.0.0 for all of them; an address beyond loopback requires
+         *     {@link #tls} or {@link #insecure}
+         * @param port 1 to 65535, or -1 to use the advertised port; 0 picks a free port and is allowed only if the
+         *     advertised port is 0, too
          */
         public Builder bind(String host, int port) {
             return set("muster.bind-host", host).set("muster.bind-port", port);
         }
 
         /**
-         * Nodes to join through or to form a cluster with, as {@code host:port}; none, or only this node, lets this node
-         * form a cluster of its own.
+         * Sets the nodes through which this node joins a cluster, or with which it forms one. Use the same list on
+         * every node. With no seeds, which is the default, or with only itself as a seed, the node forms a cluster of
+         * its own. Also set by {@code muster.seeds}.
+         *
+         * @param seeds the addresses, each as {@code host:port}
          */
         public Builder seeds(String... seeds) {
             return set("muster.seeds", List.of(seeds));
         }
 
-        /** Finds nodes by the addresses of a name instead of by seeds. */
+        /**
+         * Discovers the other nodes by resolving a DNS name periodically. This requires {@link #initialNodes} and
+         * cannot be combined with {@link #seeds}. Also set by {@code muster.discovery.method = dns}, with
+         * {@code muster.discovery.dns-name} and {@code muster.discovery.dns-port}.
+         *
+         * @param name a name that resolves to every running node, whether or not it is ready
+         * @param port the cluster port of those nodes, or 0 if it is the same as this node's
+         */
         public Builder discoverByDns(String name, int port) {
             return set("muster.discovery.method", "dns")
                     .set("muster.discovery.dns-name", name)
                     .set("muster.discovery.dns-port", port);
         }
 
-        /** Finds nodes by a file with one {@code host:port} a line instead of by seeds. */
+        /**
+         * Discovers the other nodes by reading a file periodically. This requires {@link #initialNodes} and cannot be
+         * combined with {@link #seeds}. Also set by {@code muster.discovery.method = file}, with
+         * {@code muster.discovery.file}.
+         *
+         * @param file a text file with one {@code host:port} per line, in which {@code #} starts a comment
+         */
         public Builder discoverByFile(Path file) {
             return set("muster.discovery.method", "file").set("muster.discovery.file", file.toString());
         }
 
-        /** How many contact points must be there before they form a cluster. */
+        /**
+         * Sets how many contact points must be present to form a new cluster, 0 to 1000. Choose more than half of the
+         * nodes that start together, so that a second cluster cannot form. The default, 0, means a majority of the
+         * seeds; discovery by DNS or file needs an explicit number. Also set by {@code muster.initial-nodes}.
+         */
         public Builder initialNodes(int count) {
             return set("muster.initial-nodes", count);
         }
 
-        /** How fast the network is. */
+        /**
+         * Selects the timings of failure detection, downing and replication. The default is {@link Profile#LOCAL}; use
+         * {@link Profile#LAN} for nodes on several machines. All nodes of a cluster must use the same profile. Also set
+         * by {@code muster.profile}.
+         */
         public Builder profile(Profile profile) {
             return set("muster.profile", profile.name());
         }
 
-        /** The folder of the file in which the nodes of one machine keep events and states. */
+        /**
+         * Sets the directory of the SQLite journal, which stores the events and states of entities. All nodes of a
+         * cluster on SQLite must run on one machine and use the same directory, which is created when it is needed. The
+         * default is {@code muster-data} in the working directory; also set by {@code muster.data}.
+         */
         public Builder data(Path directory) {
             return set("muster.data", directory.toString());
         }
 
         /**
-         * Keeps events and states in Cassandra, so that nodes on any machine share them.
+         * Stores events and states in Cassandra instead of SQLite, so that nodes on different machines can share them.
+         * This requires the dependency {@code dev.muster:muster-cassandra}. Also set by {@code muster.store =
+         * cassandra}, with the driver's own settings under {@code datastax-java-driver}.
          *
-         * @param datacenter Cassandra's name for the data center of this node
-         * @param servers some of the servers there, as {@code host:port}
+         * @param datacenter the name of the Cassandra data center that is local to this node
+         * @param servers the contact points in that data center, each as {@code host:port}
          */
         public Builder cassandra(String datacenter, String... servers) {
             return set("muster.store", "cassandra")
@@ -368,89 +528,149 @@ public final class Node implements AutoCloseable {
         }
 
         /**
-         * Keeps the replicated data whose keys begin with one of these in the store, so that they outlive the cluster. They are written behind;
-         * {@link Node#flush} with {@link Level#STORED} waits for that.
+         * Makes replicated data durable, so that it survives a restart of the whole cluster. Data whose key starts with
+         * one of the prefixes is written to the store asynchronously; {@link Node#flush} with {@link Level#STORED}
+         * waits for those writes. By default no key is durable; also set by {@code muster.durable-keys}.
          *
-         * @param prefixes at most 64, of 1 to 128 bytes each; {@code *} stands for all keys
+         * @param prefixes at most 64 key prefixes of 1 to 128 bytes each; {@code *} matches all keys
          */
         public Builder durableKeys(String... prefixes) {
             return set(NodeConfig.DURABLE_KEYS, List.of(prefixes));
         }
 
-        /** Serves health and metrics on this port; 0 takes a free one. */
+        /**
+         * Enables the built-in web server, which serves health checks, metrics, the console and the routes of
+         * {@code muster ctl}. It is off by default, and listens on loopback unless {@code muster.web-host} is set. Also
+         * set by {@code muster.web-port}.
+         *
+         * @param port the port to listen on, or 0 to pick a free one, which {@link Node#webAddress} then returns
+         */
         public Builder web(int port) {
             return set("muster.web-port", port);
         }
 
-        /** Serves own pages, too. The routes are filled before the node has joined. */
+        /**
+         * Enables the built-in web server as {@link #web(int)} does, and adds the application's own routes to it. Use
+         * {@link #web(int, BiConsumer)} if the handlers need the node.
+         *
+         * @param routes adds the routes; called on the starting thread, before the node has joined
+         */
         public Builder web(int port, Consumer<Routes> routes) {
             return web(port, (node, filled) -> routes.accept(filled));
         }
 
         /**
-         * Serves own pages, too, which may use the node. They are filled before the node has joined, and again, with another node, if it has to start
-         * anew because the cluster that it was to form was given up.
+         * Enables the built-in web server as {@link #web(int)} does, and adds application routes whose handlers can use
+         * the node:
+         *
+         * <pre>{@code
+         * .web(8080, (node, routes) -> routes.get("/carts/{id}", request ->
+         *         WebResponse.text(node.entity(Cart.class, request.parameter("id")).await(new Cart.Show()))))
+         * }</pre>
+         *
+         * @param routes adds the routes, and replaces any callback that was set before. It is called on the starting
+         *     thread, before the node has joined. If cluster formation is abandoned and the start is retried, it is
+         *     called again with a new node.
          */
         public Builder web(int port, BiConsumer<Node, Routes> routes) {
             declarations = declarations.withRoutes(routes);
             return web(port);
         }
 
-        /** Encrypts what members say to each other and admits only who holds a key. */
+        /**
+         * Enables mutual TLS between nodes, which encrypts cluster traffic and admits only peers with a trusted
+         * certificate. It does not apply to the web server. Off by default; also set by the keys under
+         * {@code muster.tls}.
+         */
         public Builder tls(TlsSettings settings) {
             declarations = declarations.withTls(settings);
             return this;
         }
 
-        /** Lets members speak plain text beyond this machine. Anyone who reaches the port can then harm the node. */
+        /**
+         * Allows unencrypted, unauthenticated cluster traffic on an address beyond loopback. Anyone who can reach the
+         * port can then harm the node, so prefer {@link #tls}. Off by default; also set by {@code muster.insecure}.
+         */
         public Builder insecure() {
             return set("muster.insecure", true);
         }
 
-        /** What this member is for, seen by the others. */
+        /**
+         * Sets the node's roles, which are labels that other members can read from {@link Member#roles}. The default is
+         * none; also set by {@code muster.roles}.
+         *
+         * @param roles each 1 to 64 letters, digits, dots, dashes or underscores
+         */
         public Builder roles(String... roles) {
             return set("muster.roles", List.of(roles));
         }
 
-        /** Serves a type of entities with default settings. All nodes of a cluster serve the same types. */
+        /**
+         * Registers an entity type with {@link EntitySettings#defaults}; see {@link #entity(Class, Supplier,
+         * EntitySettings)}.
+         */
         public <E extends Entity<E>> Builder entity(Class<E> type, Supplier<E> factory) {
             return entity(type, factory, EntitySettings.defaults());
         }
 
-        /** Serves a type of entities. */
+        /**
+         * Registers an entity type, so that this node can host its entities and send requests to them. Register the
+         * same types on all nodes, except during a rolling release that adds or removes one.
+         *
+         * @param type the entity class
+         * @param factory creates a new instance of exactly that class each time an entity is activated
+         * @param settings the settings of this type, such as its passivation time and ask timeout
+         */
         public <E extends Entity<E>> Builder entity(Class<E> type, Supplier<E> factory, EntitySettings settings) {
             declarations = declarations.withEntityType(new EntityType<>(type, factory, settings));
             return this;
         }
 
         /**
-         * Sends messages to entities because of events of others. Each event counts once, whoever dies in between.
+         * Registers a consumer that reacts to the events of one entity type by sending messages to other entities. Each
+         * event takes effect exactly once, even if nodes fail.
          *
          * <pre>{@code
          * .consumer("bills", Order.class, (event, to) -> to.send(Bill.class, event.event().customer(), new Bill.Add(event.event().cents())))
          * }</pre>
          *
-         * <p>Events of one entity come in their order. When the function throws, the event comes again after a while, and those behind it wait. All nodes of a
-         * cluster have the same consumers.
+         * <p>The events of one entity arrive in order. If the function throws, the event is retried after a backoff,
+         * and the events behind it wait. Register the same consumers on all nodes.
          *
-         * @param name under which it is stored how far it has come: 1 to 100 letters, digits, '_', '.' or '-'
-         * @param type whose events it reads, from the first one on
-         * @param function may block
+         * @param name the key under which the consumer's offsets are stored: 1 to 100 letters, digits, '_', '.' or '-'
+         * @param type the entity type whose events are read, starting with the first stored event
+         * @param function handles one event; it runs on the consumer's own threads and may block
+         * @throws IllegalArgumentException if the name is invalid or already in use
          */
         public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
                 String name, Class<E> type, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
             return addConsumer(ConsumerDefinition.forEntities(name, type, function));
         }
 
-        /** Writes to an SQL database because of events of entities; see {@link Sql}. */
+        /**
+         * Registers a consumer that projects the events of one entity type into an SQL database. The consumer's offset
+         * is committed in the same transaction as its writes; see {@link Sql}.
+         *
+         * @param name the key under which the consumer's offsets are stored: 1 to 100 letters, digits, '_', '.' or '-'
+         * @param type the entity type whose events are read, starting with the first stored event
+         * @param database the database, and the code that writes an event to it
+         * @throws IllegalArgumentException if the name is invalid or already in use
+         */
         public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
                 String name, Class<E> type, Sql<V> database) {
             return addConsumer(ConsumerDefinition.forSql(name, type, database));
         }
 
         /**
-         * Calls a function with each event of entities, at least once. An event comes again when its stage fails, and may do so after a failure of a node or a
-         * move: {@link EntityEvent#key} is the same then, so that others can tell.
+         * Registers a consumer that calls a function at least once for each event of one entity type, for example to
+         * notify an external system. An event is retried if the returned stage fails, and may be redelivered after a
+         * node failure or a shard move. {@link EntityEvent#key} is the same on every delivery, so it can serve as an
+         * idempotency key.
+         *
+         * @param name the key under which the consumer's offsets are stored: 1 to 100 letters, digits, '_', '.' or '-'
+         * @param type the entity type whose events are read, starting with the first stored event
+         * @param function handles one event, and returns a stage that completes when it is done
+         * @throws IllegalArgumentException if the name is invalid or already in use
          */
         public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
                 String name, Class<E> type, Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
@@ -463,8 +683,9 @@ public final class Node implements AutoCloseable {
         }
 
         /**
-         * Serves {@linkplain Node#locks locks}, {@linkplain Node#lead leaders} and {@linkplain Node#cells cells}. They are stored, so the node opens its
-         * store, and joins only nodes that share it.
+         * Enables {@linkplain Node#locks locks}, {@linkplain Node#lead leader election} and {@linkplain Node#cells
+         * cells}, which are off by default. Their state is persistent, so the node opens its store and joins only nodes
+         * that share that store.
          */
         public Builder coordination() {
             declarations = declarations.withCoordination();
@@ -472,53 +693,84 @@ public final class Node implements AutoCloseable {
         }
 
         /**
-         * Sets the number of shards of each entity type: 1 to 4096, default 256; also set by {@code muster.shards}. All nodes must have the same
-         * number. The store records it at the first start, and refuses a node with another one.
+         * Sets the number of shards per entity type, 1 to 4096. The default is 256; also set by {@code muster.shards}.
+         * All nodes must use the same number. The store records it at the first start, and a node with a different
+         * number fails to start.
          */
         public Builder shards(int shards) {
             return set("muster.shards", shards);
         }
 
-        /** How many shards this node hosts compared with other nodes, 1 to 100: twice as many with a weight of 2. */
+        /**
+         * Sets this node's share of the shards relative to other nodes, 1 to 100. A node with weight 2 hosts twice as
+         * many shards as a node with weight 1. The default is 1; also set by {@code muster.weight}.
+         */
         public Builder weight(int weight) {
             return set("muster.weight", weight);
         }
 
-        /** What this node fails together with, such as a rack or a data center; each zone hosts what its nodes weigh. */
+        /**
+         * Sets the node's failure zone, such as a rack or a data center. Shards are spread across zones in proportion
+         * to the total weight of each zone's nodes. The default is none; also set by {@code muster.zone}.
+         *
+         * @param zone up to 64 letters, digits, dots, dashes or underscores
+         */
         public Builder zone(String zone) {
             return set("muster.zone", zone);
         }
 
         /**
-         * Any settings by their keys, such as {@code muster.port}, with values as they may be written in a file: texts, numbers, booleans, durations, or
-         * lists of them. The start fails if a key below {@code muster} does not exist. Keys of Pekko count where neither the node nor {@code application.conf}
-         * sets them.
+         * Sets any settings by key, including those that have no builder method of their own. A later value for a key
+         * replaces an earlier one.
+         *
+         * <pre>{@code
+         * .settings(Map.of("muster.moves-at-once", 40))
+         * }</pre>
+         *
+         * <p>The start fails if a key under {@code muster} does not exist. A Pekko key takes effect only if neither
+         * Muster nor {@code application.conf} sets it.
+         *
+         * @param settings values by full key; each is a string, number, Boolean or duration, or a list of them
          */
         public Builder settings(Map<String, ?> settings) {
             declarations = declarations.withSettings(settings);
             return this;
         }
 
-        /** How long to try to join. */
+        /**
+         * Sets how long the node tries to join or form a cluster before its start fails, 1 second to 10 minutes. The
+         * default is 60 seconds; also set by {@code muster.join-timeout}.
+         */
         public Builder joinTimeout(Duration timeout) {
             return set("muster.join-timeout", timeout);
         }
 
         /**
-         * Starts the node, joins the cluster and waits until it is up.
+         * Starts the node and blocks until it has joined or formed a cluster and is up. Before it joins, the node
+         * validates its settings and checks its ports, TLS files and store.
          *
-         * @throws StartFailure if that fails; nothing stays open
+         * @return the running node, which the caller must {@linkplain Node#close close}
+         * @throws StartFailure if the node cannot start; everything that was opened has been closed again
          */
         public Node start() {
             return NodeStartup.start(declarations, Node::new);
         }
 
         /**
-         * Starts the node as {@link #start} does, in a process that is there for it, and ends the process when the node cannot go on: with
-         * exit code 2 if it does not start, and with 4 if it stops without having been closed, because the cluster has gone on without it,
-         * or it reaches too few members to go on.
-         * Whatever supervises the process should start it again. Either way it prints the reason as one line; the stack trace of a start
-         * only if {@code muster.stacktrace} is true.
+         * Starts the node like {@link #start}, and exits the JVM if the node cannot start or cannot continue. Use this
+         * in a process that exists only to run the node, under a supervisor that restarts it. The exit codes are:
+         *
+         * <ul>
+         *   <li>2 if the node fails to start;
+         *   <li>4 if the node stops without having been closed, for example because the cluster removed it or it can
+         *       reach too few members;
+         *   <li>0 after an operator has drained the node with {@code muster ctl drain}.
+         * </ul>
+         *
+         * <p>The reason is printed to standard error as one line. The stack trace of a failed start is printed only if
+         * {@code muster.stacktrace} is true.
+         *
+         * @return the running node
          */
         public Node startOrExit() {
             return NodeStartup.startOrExit(declarations, Node::new);

@@ -17,19 +17,22 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that can be set about a node. Values come from the builder first, from {@code application.conf} or system
- * properties second ({@code muster.port}), from the environment third ({@code MUSTER_PORT}), and else from the defaults.
- * Every value and every relation between values is checked; a message names the key, the range and the value.
+ * The effective, validated settings of a node, as {@link Node#settings} returns them.
  *
- * @param clusterName {@code muster.cluster-name}: only nodes of one name join each other; 1 to 64 letters, digits,
- *     dots, dashes. No default: it is what a node is {@link Node#named(String) named}
- * @param network where the node listens for members and how it finds them
+ * <p>Each value comes from the first of these sources that sets it: the {@link Node.Builder}, a system property,
+ * {@code application.conf} (such as {@code muster.port}), an environment variable (such as {@code MUSTER_PORT}), and
+ * the default. The constructors validate all values and their combinations; an error message names the key, the allowed
+ * range and the value.
+ *
+ * @param clusterName {@code muster.cluster-name}: 1 to 64 letters, digits, dots, dashes or underscores; only nodes with
+ *     the same name join each other. It has no default, and is passed to {@link Node#named(String)}.
+ * @param network the node's cluster address, and how it finds and secures connections to other nodes
  * @param profile {@code muster.profile}: {@code local} or {@code lan}; default {@code local}
- * @param storage where entities keep their events and states
- * @param web where the node serves health, metrics and pages
- * @param roles {@code muster.roles}: what this member is for, seen by the others; default none. Those that say a weight or a
- *     zone are written by {@link Hosting}, so they cannot be set here
- * @param hosting how entities are divided, and which part of them this node hosts
+ * @param storage where entities store their events and states
+ * @param web the settings of the built-in web server
+ * @param roles {@code muster.roles}: labels that other members can see; default none. The roles that encode a weight or
+ *     a zone are reserved for {@link Hosting}.
+ * @param hosting the number of shards, and this node's share of them
  */
 public record NodeSettings(
         String clusterName,
@@ -39,7 +42,11 @@ public record NodeSettings(
         Web web,
         SortedSet<String> roles,
         Hosting hosting) {
-    /** Checks every value. */
+    /**
+     * Validates the cluster name and the roles, and copies the roles.
+     *
+     * @throws IllegalArgumentException if the name or a role is invalid
+     */
     public NodeSettings {
         if (!clusterName.matches("[A-Za-z0-9._-]{1,64}")) {
             throw new IllegalArgumentException(
@@ -60,15 +67,16 @@ public record NodeSettings(
     }
 
     /**
-     * Where members meet.
+     * The settings for connections between nodes.
      *
-     * @param address where this node listens and by what address it is known
-     * @param seeds {@code muster.seeds}: {@code host:port} of nodes to join through or to form a cluster with; none, or only
-     *     this node, lets this node form a cluster of its own; default none
-     * @param discovery where else contact points come from, and how many must be there to form a cluster
-     * @param joinTimeout {@code muster.join-timeout}: how long to try; 1 s to 10 min, default 60 s
-     * @param tls keys for mutual TLS ({@code muster.tls.key-store}, {@code .trust-store}, {@code .password}), or null
-     * @param isInsecure {@code muster.insecure}: whether members may speak plain text beyond this machine; default false
+     * @param address the advertised address and the address to listen on
+     * @param seeds {@code muster.seeds}: the nodes to join through or form a cluster with, each as {@code host:port};
+     *     default none. With no seeds, or only itself, the node forms a cluster of its own.
+     * @param discovery the source of contact points, and how many are needed to form a cluster
+     * @param joinTimeout {@code muster.join-timeout}: how long the node tries to join; 1 s to 10 min, default 60 s
+     * @param tls the files for mutual TLS ({@code muster.tls}), or null if TLS is off
+     * @param isInsecure {@code muster.insecure}: whether unencrypted cluster traffic is allowed beyond loopback;
+     *     default false
      */
     public record Network(
             Address address,
@@ -77,7 +85,12 @@ public record NodeSettings(
             Duration joinTimeout,
             @Nullable TlsSettings tls,
             boolean isInsecure) {
-        /** Checks every value. */
+        /**
+         * Validates the values and removes duplicate seeds.
+         *
+         * @throws IllegalArgumentException if a value is invalid, the seeds conflict with the discovery settings, or an
+         *     address beyond loopback has neither TLS nor {@code isInsecure}
+         */
         public Network {
             Map<ContactPoint, String> seedsByAddress = new LinkedHashMap<>();
             boolean hasValidSeed = seeds.stream()
@@ -99,7 +112,7 @@ public record NodeSettings(
             }
         }
 
-        /** Whether members speak plain text beyond this machine. */
+        /** Returns whether cluster traffic is unencrypted and uses an address beyond loopback. */
         public boolean isExposed() {
             return tls == null && !(isLoopback(address.host()) && isLoopback(address.bindHost()));
         }
@@ -123,7 +136,10 @@ public record NodeSettings(
             }
         }
 
-        /** Beside others, a name that no node can have does no harm, and former releases took it. */
+        /**
+         * Parses one seed entry. A host name that is invalid in a URI is skipped if there is also a valid seed, because
+         * it is harmless then and earlier releases accepted it.
+         */
         private static List<ContactPoint> parseSeed(String seed, boolean hasValidSeed) {
             AddressLine parsed = AddressLine.parse(seed);
             if (hasValidSeed && parsed.errors().equals(AddressLine.invalidUriHostErrors(seed))) {
@@ -140,19 +156,23 @@ public record NodeSettings(
     }
 
     /**
-     * By what address a node is known, and where it listens. The two differ where something stands between: a translation
-     * of addresses, a container, a proxy.
+     * A node's advertised address and the address on which it listens. They differ behind NAT or a proxy, or in a
+     * container.
      *
-     * @param host {@code muster.host}: the address to be known by; default 127.0.0.1
-     * @param port {@code muster.port}: the port to be known by, 0 to 65535; 0, the default, takes a free one, or the port
-     *     at which the node listens
-     * @param bindHost {@code muster.bind-host}: the address at which it listens; empty, the default, stands for
-     *     {@code host}, which this then returns
-     * @param bindPort {@code muster.bind-port}: the port at which it listens, 0 to 65535; 0 only if {@code port} is; -1, the
-     *     default, stands for {@code port}, which this then returns
+     * @param host {@code muster.host}: the address at which other nodes reach this one; default 127.0.0.1
+     * @param port {@code muster.port}: the advertised port, 0 to 65535. The default, 0, advertises whichever port is
+     *     bound.
+     * @param bindHost {@code muster.bind-host}: the address to listen on. An empty value, the default, is replaced by
+     *     {@code host}.
+     * @param bindPort {@code muster.bind-port}: the port to listen on, 0 to 65535; 0 is allowed only if {@code port} is
+     *     0. The default, -1, is replaced by {@code port}.
      */
     public record Address(String host, int port, String bindHost, int bindPort) {
-        /** Checks every value. */
+        /**
+         * Validates the values and fills in the default bind address and port.
+         *
+         * @throws IllegalArgumentException if a host or port is invalid
+         */
         public Address {
             requireHost("muster.host", host);
             if (!HostName.of(host).isValidInUri()) {
@@ -171,39 +191,43 @@ public record NodeSettings(
             requireHost("muster.bind-host", bindHost);
         }
 
-        /** Whether the node listens at the address it is known by. */
+        /** Returns whether the node listens on exactly the host and port that it advertises. */
         public boolean isDirect() {
             return bindHost.equals(host) && bindPort == port;
         }
     }
 
     /**
-     * Where a node learns which nodes to join or to form a cluster with.
+     * The settings for finding contact points, which are the nodes to join or form a cluster with.
      *
-     * @param method {@code muster.discovery.method}: {@code seeds}, {@code dns} or {@code file}; default seeds
-     * @param dnsName {@code muster.discovery.dns-name}: the name whose addresses are asked for; needed for dns
-     * @param dnsPort {@code muster.discovery.dns-port}: the port of the nodes there, 0 to 65535; 0, the default, stands for
-     *     {@code muster.port}
-     * @param file {@code muster.discovery.file}: a file with one {@code host:port} a line, read again and again; needed for
-     *     file
-     * @param interval {@code muster.discovery.interval}: how often to ask; 100 ms to 10 min, default 2 s
-     * @param initialNodes {@code muster.initial-nodes}: how many contact points must be there to form a cluster; 0 to
-     *     1000. With more than half of the nodes that start together there is never a second cluster. 0, the default,
-     *     stands for more than half of the seeds; dns and file need a number
+     * @param method {@code muster.discovery.method}: {@code seeds}, {@code dns} or {@code file}; default {@code seeds}
+     * @param dnsName {@code muster.discovery.dns-name}: the name that resolves to the nodes; required for {@code dns}
+     * @param dnsPort {@code muster.discovery.dns-port}: the cluster port of those nodes, 0 to 65535; the default, 0,
+     *     means this node's port
+     * @param file {@code muster.discovery.file}: a file with one {@code host:port} per line; required for {@code file}
+     * @param interval {@code muster.discovery.interval}: how often the name is resolved or the file is read; 100 ms to
+     *     10 min, default 2 s
+     * @param initialNodes {@code muster.initial-nodes}: how many contact points must be present to form a cluster, 0 to
+     *     1000. More than half of the nodes that start together rules out a second cluster. The default, 0, means a
+     *     majority of the seeds; {@code dns} and {@code file} need an explicit number.
      */
     public record Discovery(
             Method method, String dnsName, int dnsPort, String file, Duration interval, int initialNodes) {
-        /** Kinds of sources. */
+        /** The source of contact points. */
         public enum Method {
-            /** The list of seeds. */
+            /** The fixed list in {@code muster.seeds}. */
             SEEDS,
-            /** The addresses of a name. */
+            /** The addresses to which a DNS name resolves. */
             DNS,
-            /** A file. */
+            /** A file that lists one address per line. */
             FILE
         }
 
-        /** Checks every value and that the method has what it needs. */
+        /**
+         * Validates the values.
+         *
+         * @throws IllegalArgumentException if a value is out of range, or a setting that the method requires is missing
+         */
         public Discovery {
             requireBetween("muster.discovery.dns-port", dnsPort, 0, 65535);
             requireBetween("muster.initial-nodes", initialNodes, 0, 1000);
@@ -227,26 +251,31 @@ public record NodeSettings(
             }
         }
 
-        /** The seeds, with the defaults. */
+        /** Returns the default settings, which take the contact points from the seed list. */
         public static Discovery seeds() {
             return new Discovery(Method.SEEDS, "", 0, "", Duration.ofSeconds(2), 0);
         }
     }
 
     /**
-     * How entities are divided, and which part of them this node hosts. Weight and zone travel to the other members as roles.
+     * The settings for shard placement. A node publishes its weight and zone to the other members as roles.
      *
-     * @param shards {@code muster.shards}: into how many groups the entities of each type are divided, the same on every
-     *     node; 1 to 4096, default 256
-     * @param movesAtOnce {@code muster.moves-at-once}: how many groups of a type may be on their way to another node at the same
-     *     time when members come and go; 1 to 4096, default 20. That of the oldest member counts
-     * @param weight {@code muster.weight}: the node's share compared with other nodes, 1 to 100; a node of weight 2 hosts
-     *     twice as many shards as one of weight 1; default 1
-     * @param zone {@code muster.zone}: what the node fails together with, such as a rack or a data center: 1 to 64 letters,
-     *     digits, dots, dashes or underscores; empty, the default, for none. Each zone hosts what its nodes weigh
+     * @param shards {@code muster.shards}: the number of shards per entity type, which must be the same on all nodes; 1
+     *     to 4096, default 256
+     * @param movesAtOnce {@code muster.moves-at-once}: how many shards of a type may be handed off concurrently during
+     *     rebalancing; 1 to 4096, default 20. The value of the oldest member applies.
+     * @param weight {@code muster.weight}: this node's relative share of the shards; 1 to 100, default 1. A node with
+     *     weight 2 hosts twice as many shards as a node with weight 1.
+     * @param zone {@code muster.zone}: the node's failure zone, such as a rack or a data center; up to 64 letters,
+     *     digits, dots, dashes or underscores, default empty. Each zone hosts shards in proportion to the weights of
+     *     its nodes.
      */
     public record Hosting(int shards, int movesAtOnce, int weight, String zone) {
-        /** Checks every value. */
+        /**
+         * Validates the values.
+         *
+         * @throws IllegalArgumentException if a number is out of range or the zone is invalid
+         */
         public Hosting {
             requireBetween("muster.shards", shards, 1, 4096);
             requireBetween("muster.moves-at-once", movesAtOnce, 1, 4096);
@@ -257,41 +286,49 @@ public record NodeSettings(
             }
         }
 
-        /** The weight and the zone as roles of the member. */
+        /** Returns the member roles that encode the weight and the zone. */
         public SortedSet<String> roles() {
             return HostRoles.toRoles(new PlacementHost("any", weight, zone));
         }
     }
 
     /**
-     * Where entities keep their events and states.
+     * The settings for the store that holds the events and states of entities.
      *
-     * @param store {@code muster.store}: {@code sqlite}, a file that the nodes of one machine share, or {@code cassandra}, for
-     *     nodes on any machine; default {@code sqlite}
-     * @param data {@code muster.data}: the folder of the file, made when an entity needs it; default {@code muster-data}
+     * @param store {@code muster.store}: {@code sqlite} for nodes on one machine, or {@code cassandra} for nodes on any
+     *     machine; default {@code sqlite}
+     * @param data {@code muster.data}: the directory of the SQLite file, which is created when it is needed; default
+     *     {@code muster-data}
      */
     public record Storage(Store store, Path data) {
-        /** Kinds of stores. */
+        /** The supported stores. */
         public enum Store {
-            /** One file, shared by the nodes of one machine. */
+            /** An SQLite file that the nodes of one machine share. */
             SQLITE,
-            /** The servers that {@code datastax-java-driver} names. */
+            /** A Cassandra cluster, configured under {@code datastax-java-driver}. */
             CASSANDRA
         }
     }
 
     /**
-     * Where people look.
+     * The settings of the built-in web server, which serves health checks, metrics, the console and the application's
+     * routes.
      *
-     * @param host {@code muster.web-host}: the address to bind; default 127.0.0.1
-     * @param port {@code muster.web-port}: -1 to 65535, 0 takes a free one, -1 serves nothing; default -1
+     * @param host {@code muster.web-host}: the address to listen on; default 127.0.0.1
+     * @param port {@code muster.web-port}: the port, up to 65535; 0 picks a free one, and the default, -1, turns the
+     *     server off
      * @param names {@code muster.web-names}: the DNS names accepted in the Host and Origin headers, in addition to the
      *     node's address; default none
-     * @param isInsecure {@code muster.web-insecure}: whether the pages, which are neither encrypted nor protected, may leave
-     *     the machine; default false
+     * @param isInsecure {@code muster.web-insecure}: whether the server may listen beyond loopback, although it has no
+     *     TLS and most routes need no token; default false
      */
     public record Web(String host, int port, List<String> names, boolean isInsecure) {
-        /** Checks every value. */
+        /**
+         * Validates the values and copies the names.
+         *
+         * @throws IllegalArgumentException if a value is invalid, or the host is beyond loopback without
+         *     {@code isInsecure}
+         */
         public Web {
             requireHost("muster.web-host", host);
             requireBetween("muster.web-port", port, -1, 65535);
@@ -306,8 +343,8 @@ public record NodeSettings(
     }
 
     /**
-     * Whether an address, as it is written, cannot be reached from another machine: a literal loopback address (IPv6 with
-     * or without brackets) or localhost. Nothing is looked up.
+     * Returns whether {@code host} is {@code localhost} or a literal loopback address. An IPv6 address may be written
+     * with or without brackets. This method does no DNS lookup.
      */
     public static boolean isLoopback(String host) {
         return HostName.of(host).isLoopback();

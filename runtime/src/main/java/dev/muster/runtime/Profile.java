@@ -1,13 +1,20 @@
 package dev.muster.runtime;
 
-/** How fast the network is that the members share, which decides how long a silent member is waited for. */
+/**
+ * A preset of timings for the network between the nodes. It determines, among other things, how long an unresponsive
+ * member is tolerated. Set it with {@link Node.Builder#profile} or {@code muster.profile}, to the same value on all
+ * nodes.
+ */
 public enum Profile {
-    /** All members on one machine. A killed member is replaced after about a second, one that is silent after about five. */
+    /**
+     * For nodes on one machine; the default. A killed member is replaced after about one second, and an unresponsive
+     * one after about five.
+     */
     LOCAL,
-    /** Members on one local network, with more patience for pauses and lost packets. */
+    /** For nodes on a local network. It tolerates longer pauses and more packet loss than {@link #LOCAL}. */
     LAN;
 
-    /** The timings of this profile. */
+    /** Returns this profile's timings for Pekko's membership protocol. */
     public ClusterTimings timings() {
         return switch (this) {
             case LOCAL -> ClusterTimings.local();

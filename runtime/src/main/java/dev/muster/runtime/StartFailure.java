@@ -4,19 +4,19 @@ import java.io.Serial;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a node did not start: one sentence for people that says what failed, where, the likely cause and what to do. Whatever
- * had been opened is closed again when this is thrown.
+ * Thrown when a node cannot start. The message is meant for an operator: it names what failed, the likely cause and the
+ * remedy. By the time this exception reaches the caller, everything that the node had opened has been closed.
  */
 public final class StartFailure extends RuntimeException {
     @Serial
     private static final long serialVersionUID = 1L;
 
-    /** A failure without a deeper cause. */
+    /** Creates a failure without a cause. */
     public StartFailure(String message) {
         this(message, null);
     }
 
-    /** A failure that was found by another exception. */
+    /** Creates a failure with the exception that caused it, or with null if there is none. */
     public StartFailure(String message, @Nullable Throwable cause) {
         super(message, cause);
     }

@@ -41,7 +41,8 @@ public record TlsSettings(
      * Returns settings for PEM files with an unencrypted key. For an encrypted key, add {@link #withPassword}.
      *
      * @param certificate the node's certificate and any intermediate authorities, such as {@code tls.crt}
-     * @param privateKey an RSA, EC or EdDSA key as PKCS#8, PKCS#1 or SEC1, such as {@code tls.key}; may be the same file
+     * @param privateKey an RSA, EC or EdDSA key as PKCS#8, PKCS#1 or SEC1, such as {@code tls.key}; may be the same
+     *     file
      * @param authorities one or more trusted authorities, such as {@code ca.crt}
      */
     public static TlsSettings pem(Path certificate, Path privateKey, Path authorities) {

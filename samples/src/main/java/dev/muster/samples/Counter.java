@@ -3,29 +3,40 @@ package dev.muster.samples;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 
-/** A number that only grows by what it is told, lives on one node at a time, and remembers every addition. */
+/**
+ * A minimal event-sourced entity: a counter that stores every addition as an event.
+ *
+ * <p>Each counter is active on one node at a time. After a restart or a failover, Muster rebuilds its total by
+ * replaying the events.
+ *
+ * <pre>{@code
+ * long total = node.entity(Counter.class, "visits").await(new Counter.Add(1));
+ * }</pre>
+ */
 public final class Counter extends EventSourcedEntity<Counter, Long, Counter.Added> {
-    /** What a counter can be asked. */
+    /** The requests that a counter accepts. {@code R} is the type of the reply. */
     public sealed interface Command<R> extends Request<Counter, R> permits Add, Get {}
 
     /**
-     * Adds to the counter; answered with the new total, after it has been written. Zero is rejected.
+     * Adds to the counter. The reply is the new total and is sent after the event is stored.
      *
-     * @param by how much; may be negative
+     * @param by the amount to add; may be negative, but zero is rejected
      */
     public record Add(long by) implements Command<Long> {}
 
-    /** Asks for the total. */
+    /** Requests the current total. */
     public record Get() implements Command<Long> {}
 
     /**
-     * What was added, as the journal keeps it.
+     * The event that the journal stores for each addition.
      *
-     * @param by how much
+     * @param by the amount that was added
      */
     public record Added(long by) {}
 
-    /** A counter at zero, until its events are replayed. */
+    /**
+     * Creates a counter with a total of zero and registers its request handlers. Muster then replays any stored events.
+     */
     public Counter() {
         super(0L);
         on(

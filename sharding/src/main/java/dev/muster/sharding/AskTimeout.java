@@ -5,8 +5,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * No answer came in time; the request may or may not have been carried out, now or later, so the state may have changed. The
- * message says which entity, shard and owner, and what was going on.
+ * Indicates that an ask got no reply within its timeout, or that the node it was sent to was removed from the cluster
+ * first.
+ *
+ * <p>The outcome is unknown: the request may have run, and may still run later. Retry only if the request is safe to
+ * run twice, or send it with an {@linkplain EntityRef#once(String) idempotency key}. The message names the entity, the
+ * request, the shard, its owner and any known cause of the delay.
  */
 public final class AskTimeout extends EntityException {
     private static final long serialVersionUID = 1L;
@@ -14,14 +18,16 @@ public final class AskTimeout extends EntityException {
     private final transient Circumstances circumstances;
 
     /**
-     * What is known of a request that was not answered.
+     * The details of an ask that timed out.
      *
-     * @param entity the entity, as {@code Counter [c1]}
-     * @param request the kind of request, as {@code Counter.Add}
-     * @param timeout how long the answer was waited for: less than was allowed when the node that had the request is gone
+     * @param entity the entity's type and id, such as {@code Counter [c1]}
+     * @param request the request's type, such as {@code Counter.Add}
+     * @param timeout how long the caller waited; shorter than the ask's timeout if the node that had the request was
+     *     removed first
      * @param shard the entity's shard
-     * @param owner host and port of the node that hosts the shard; null when it was not known
-     * @param progress what was going on, a clause without full stop, as {@code the shard is moving}; empty when nothing special was
+     * @param owner the host and port of the node that owns the shard, or null if the owner was unknown
+     * @param progress the known cause of the delay as a clause without a period, such as {@code the shard is moving};
+     *     empty if there is none
      */
     public record Circumstances(
             String entity,
@@ -38,38 +44,46 @@ public final class AskTimeout extends EntityException {
         }
     }
 
-    /** With all that is known. */
+    /** Creates an exception whose message describes the given details. */
     public AskTimeout(Circumstances circumstances) {
         super(circumstances.toMessage());
         this.circumstances = circumstances;
     }
 
-    /** The entity that was asked, as {@code Counter [c1]}. */
+    /** Returns the type and id of the entity that was asked, such as {@code Counter [c1]}. */
     public String entity() {
         return circumstances.entity();
     }
 
-    /** The kind of request, as {@code Counter.Add}. */
+    /** Returns the request's type, such as {@code Counter.Add}. */
     public String request() {
         return circumstances.request();
     }
 
-    /** How long the answer was waited for. */
+    /**
+     * Returns how long the caller waited. This is shorter than the ask's timeout if the node that had the request was
+     * removed first.
+     */
     public Duration timeout() {
         return circumstances.timeout();
     }
 
-    /** The entity's shard. */
+    /** Returns the entity's shard. */
     public String shard() {
         return circumstances.shard();
     }
 
-    /** Host and port of the node that hosted the shard when time was up; none when that was not known. */
+    /**
+     * Returns the host and port of the node that owned the shard when the ask failed, or empty if the owner was
+     * unknown.
+     */
     public Optional<String> owner() {
         return Optional.ofNullable(circumstances.owner());
     }
 
-    /** What was going on, a clause such as {@code the shard is moving}; empty when nothing special was. */
+    /**
+     * Returns the known cause of the delay, such as {@code the shard is moving}, or an empty string if there is none.
+     */
     public String progress() {
         return circumstances.progress();
     }

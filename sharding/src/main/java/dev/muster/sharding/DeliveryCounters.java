@@ -1,16 +1,20 @@
 package dev.muster.sharding;
 
 /**
- * What one node has counted about the ways of its messages.
+ * One node's counts of messages that were rejected, lost or delayed on the way to or from an entity. All values except
+ * {@code held} are totals since the node started.
  *
- * @param strays requests of other nodes that came when their shard was not here any more; whoever asked got {@link NotOwner}
- * @param fenced requests that were refused because too few members heard this node; whoever asked got {@link NotOwner}
- * @param undelivered requests that reached no entity, as it could not start, was down or stopped, and results of pipes that came home too late;
- *     whoever asked got {@link EntityFailed}. Also requests that were told, and that no owner knew in time while two releases served
- * @param expiredAsks asks of this node that nobody answered in time, or whose node was removed
- * @param unsent requests and answers that waited for the way to a node when that was removed
- * @param lostOnTheWay requests and answers to this node that a broken connection lost
- * @param held messages that wait on this node now, as the owner of their shard is not known
+ * @param strays requests from other nodes that arrived after their shard had left this node; the caller got
+ *     {@link NotOwner}
+ * @param fenced requests that were rejected because this node had no node lease; the caller got {@link NotOwner}
+ * @param undelivered requests that reached no entity because it could not start, was down or had stopped, in which case
+ *     an ask failed with {@link EntityFailed}. Also counts pipe results that arrived too late, and tells that were
+ *     dropped after waiting too long, for example for an owner that supports them during a rolling release
+ * @param expiredAsks asks from this node that timed out, or whose destination node was removed from the cluster
+ * @param unsent requests and replies that were still queued for another node when it was removed, and replies that were
+ *     dropped because that queue was full
+ * @param lostOnTheWay requests and replies addressed to this node that were lost with a broken connection
+ * @param held the number of messages that this node is buffering now because the owner of their shard is unknown
  */
 public record DeliveryCounters(
         long strays, long fenced, long undelivered, long expiredAsks, long unsent, long lostOnTheWay, long held) {}

@@ -3,55 +3,89 @@ package dev.muster.sharding;
 import java.util.function.Function;
 
 /**
- * An entity that stores its state as a whole: each {@link #save} replaces the one before. Simpler and smaller than events, and
- * without their history; {@link EventSourcedEntity} keeps that.
+ * An entity that stores its whole state, which each {@link #save} replaces. This is simpler and takes less space than
+ * storing events, but keeps no history. If you need the history, extend {@link EventSourcedEntity}.
  *
- * <p>The state must be a record, an enum, a sealed interface of such, or a plain JDK value; it should be immutable. A
- * request answered by {@link Persisted#thenReply} or {@link Persisted#thenDone} is stored: it survives passivation, a move and a crash.
+ * <pre>{@code
+ * public final class Profile extends DurableEntity<Profile, String> {
+ *     public sealed interface Command<R> extends Request<Profile, R> permits Rename, GetName {}
+ *     public record Rename(String name) implements Command<Void> {}
+ *     public record GetName() implements Command<String> {}
  *
- * @param <E> the class itself
- * @param <S> the state
+ *     public Profile() {
+ *         super("anonymous");
+ *         on(Rename.class, rename -> save(rename.name()).thenDone());
+ *         on(GetName.class, get -> reply(state()));
+ *     }
+ * }
+ * }</pre>
+ *
+ * <p>The state must be a record, an enum, a sealed interface of these, or a plain JDK value, and it should be
+ * immutable. The reply of {@link Persisted#thenReply} or {@link Persisted#thenDone} is sent after the write has
+ * committed, so an acknowledged change survives passivation, a move to another node and a crash.
+ *
+ * @param <E> the subclass itself
+ * @param <S> the type of the state
  */
 public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends Entity<E> {
 
-    /** With the state of an entity that has not saved any. */
+    /**
+     * Creates an entity with the given initial state.
+     *
+     * @param initialState the state before the first {@link #save}, and after {@link #forget}
+     */
     protected DurableEntity(S initialState) {
         behavior().initDurableState(initialState);
     }
 
     /**
-     * The state as saved last.
+     * Returns the most recently saved state, or the initial state if none has been saved.
      *
-     * @throws IllegalStateException in the constructor, where it is not known yet
+     * @throws IllegalStateException if called in the constructor, before the state has been recovered
      */
-    @SuppressWarnings("unchecked") // the behavior's state is the initial one, one given to save, or decoded as S
+    // The state is always the initial state, an argument of save, or a value decoded as S.
+    @SuppressWarnings("unchecked")
     protected final S state() {
         return (S) behavior().state();
     }
 
     /**
-     * Reads states that were stored in an earlier form: {@code upcast} makes the present one of each. Works as {@link
-     * EventSourcedEntity#upcast} does for events; a state that is a plain JDK value has version 1.
+     * Registers a conversion from an older version of the state to the current one. Call this in the constructor. It
+     * works like {@link EventSourcedEntity#upcast} does for events. A state that is a plain JDK value has version 1.
+     *
+     * @param oldType a type with the {@linkplain Wire version} and components that the stored state has
+     * @param upcast a pure function; if it returns null, the entity fails to start and the store is left unchanged
+     * @throws IllegalStateException if {@code oldType} already has an upcast
      */
-    @SuppressWarnings("unchecked") // the decoder gives it only instances of the class it was declared for
+    @SuppressWarnings("unchecked") // The decoder passes only instances of oldType to the function.
     protected final <O> void upcastState(Class<O> oldType, Function<? super O, ? extends S> upcast) {
         behavior().upcasts().addStateUpcast(oldType, state -> upcast.apply((O) state));
     }
 
     /**
-     * Stores the state in an earlier form for as long as members of the former release serve, which cannot read the new one. Works as {@link
-     * EventSourcedEntity#downcast} does for events.
+     * Registers a conversion that stores the state in an older version during a rolling release, for as long as nodes
+     * of the previous release cannot read the current one. Call this in the constructor, together with the matching
+     * {@link #upcastState}. It works like {@link EventSourcedEntity#downcast} does for events.
+     *
+     * @param oldType the version of the state that the previous release reads
+     * @param downcast a pure function
+     * @throws IllegalStateException if the state already has a downcast
      */
-    @SuppressWarnings("unchecked") // the state is only ever an S
+    @SuppressWarnings("unchecked") // The state is always an S.
     protected final <O> void downcastState(Class<O> oldType, Function<? super S, ? extends O> downcast) {
         behavior().upcasts().addDowncast(DurableEntity.class, oldType, state -> downcast.apply((S) state));
     }
 
     /**
-     * Stores {@code newState} as the state, once the handler has returned what a method of the result gives: that says what the caller gets.
-     * {@link #state} is {@code newState} once it is stored; when the write fails, the caller gets {@link WriteFailed} and the state is as before, or as stored.
+     * Prepares a write that replaces the state. The handler must finish it with {@link Persisted#thenReply} or
+     * {@link Persisted#thenDone} and return that effect.
+     *
+     * <p>{@link #state} returns the new state once the write has committed. If the write fails, the caller gets
+     * {@link WriteFailed} and the entity restarts from whichever state is in the store.
+     *
+     * @throws IllegalArgumentException if {@code newState} is null
      */
-    @SuppressWarnings("ConstantValue") // callers may not have a null checker
+    @SuppressWarnings("ConstantValue") // Callers may not use a null checker.
     protected final Persisted<S> save(S newState) {
         if (newState == null) {
             throw new IllegalArgumentException("the state to save must not be null");
@@ -61,8 +95,9 @@ public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends En
     }
 
     /**
-     * Erases the entity, once the handler has returned what a method of the result gives: its state, and its place among
-     * {@linkplain Remember#ENTITIES remembered} entities. Works as {@link EventSourcedEntity#forget} does.
+     * Prepares to erase the entity: its state, its reminders, its stored replies, and its entry in the list of
+     * {@linkplain Remember#ENTITIES remembered entities}. The handler must finish it with {@link Persisted#thenReply}
+     * or {@link Persisted#thenDone} and return that effect. See {@link EventSourcedEntity#forget} for details.
      */
     protected final Persisted<S> forget() {
         behavior().sideEffects().markWriteStarted();

@@ -5,37 +5,56 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a handler decided: a value that the entity's host carries out after the handler has returned. Handlers get effects from
- * {@link Entity#reply}, {@link Entity#reject}, {@link Entity#done}, {@link Entity#replyLater},
- * {@link EventSourcedEntity#persist}, {@link DurableEntity#save} and the {@code forget()} of both.
+ * The result of a handler: a value that describes what Muster should do after the handler has returned.
  *
- * @param <R> the reply of the request that is being handled
+ * <p>Do not construct effects directly. Get them from {@link Entity#reply}, {@link Entity#reject}, {@link Entity#done}
+ * and {@link Entity#replyLater}, or from the {@link Persisted} that {@link EventSourcedEntity#persist},
+ * {@link DurableEntity#save} and {@code forget()} return.
+ *
+ * @param <R> the reply type of the request being handled
  */
-@SuppressWarnings("unused") // R ties a handler's effect to the reply type of its request
+@SuppressWarnings("unused") // R ties a handler's effect to the reply type of its request.
 public sealed interface Effect<R> {
 
-    /** Answers the request with {@code value}; the state is unchanged. */
+    /** Replies with {@code value} and leaves the state unchanged. Created by {@link Entity#reply}. */
     record Reply<R>(R value) implements Effect<R> {}
 
-    /** Refuses the request; the caller's stage fails with {@link RequestRejected}, and the state is unchanged. */
+    /**
+     * Fails the request with {@link RequestRejected} and leaves the state unchanged. Created by {@link Entity#reject}.
+     */
     record Reject<R>(String reason) implements Effect<R> {}
 
-    /** Acknowledges the request without a value. */
+    /** Acknowledges a request whose reply type is {@code Void}. Created by {@link Entity#done}. */
     record Done() implements Effect<Void> {}
 
-    /** Leaves the answer to a later request: see {@link Waiting}. */
+    /** Defers the reply until another handler completes a {@link Waiting}. Created by {@link Entity#replyLater}. */
     record Later<R>() implements Effect<R> {}
 
-    /** Writes events, then answers with what {@code reply} makes of the new state, or only acknowledges when it is absent. */
+    /**
+     * Appends events to the journal and replies after the commit. Created through {@link EventSourcedEntity#persist}.
+     *
+     * @param events the events to write, atomically and in order
+     * @param reply computes the reply from the new state; null to acknowledge without a value
+     */
     record Write<S, R>(List<Object> events, @Nullable Function<? super S, ? extends R> reply) implements Effect<R> {
+        /** Creates the effect with an immutable copy of {@code events}. */
         public Write {
             events = List.copyOf(events);
         }
     }
 
-    /** Stores a state, then answers with what {@code reply} makes of it, or only acknowledges when it is absent. */
+    /**
+     * Replaces the stored state and replies after the commit. Created through {@link DurableEntity#save}.
+     *
+     * @param next the new state
+     * @param reply computes the reply from the new state; null to acknowledge without a value
+     */
     record Save<S, R>(S next, @Nullable Function<? super S, ? extends R> reply) implements Effect<R> {}
 
-    /** Erases the entity, then answers with what {@code reply} makes of its last state, or only acknowledges when it is absent. */
+    /**
+     * Erases the entity and then replies. Created through {@code forget()}.
+     *
+     * @param reply computes the reply from the last state before the erasure; null to acknowledge without a value
+     */
     record Forget<S, R>(@Nullable Function<? super S, ? extends R> reply) implements Effect<R> {}
 }

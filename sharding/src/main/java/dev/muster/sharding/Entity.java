@@ -18,19 +18,41 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object with an id that lives on one node of the cluster and handles one request at a time. This kind keeps nothing:
- * its fields are gone when it is passivated or moves; {@link DurableEntity} and {@link EventSourcedEntity} remember.
+ * The base class of all entities. An entity is an object that is addressed by its type and id, runs on exactly one node
+ * of the cluster, and handles one request at a time, so its code needs no locks.
  *
- * <p>The constructor declares a handler for each request with {@link #on}. All methods are called by one thread at a time, and
- * handlers should not block: use {@link #pipe} for asynchronous work and {@link #pipeBlocking} for blocking calls.
+ * <p>A direct subclass stores nothing: its fields are lost when it is passivated, moves to another node or fails. That
+ * suits sessions and caches. For persistent state, extend {@link DurableEntity} or {@link EventSourcedEntity}.
  *
- * @param <E> the class itself
+ * <pre>{@code
+ * public final class Visits extends Entity<Visits> {
+ *     public sealed interface Command<R> extends Request<Visits, R> permits Add {}
+ *     public record Add(long by) implements Command<Long> {}
+ *
+ *     private long count;
+ *
+ *     public Visits() {
+ *         on(Add.class, add -> reply(count += add.by()));
+ *     }
+ * }
+ *
+ * long total = node.entity(Visits.class, "home").await(new Visits.Add(1));
+ * }</pre>
+ *
+ * <p>The constructor registers a handler for each request type with {@link #on}. Handlers run on Muster's entity
+ * threads and should not block: use {@link #pipe} for asynchronous work and {@link #pipeBlocking} for blocking calls.
+ * The messages, timers, pipes and reply of a handler take effect together, after its write (if any) has committed.
+ *
+ * <p>If a handler throws or returns null, the caller gets {@link EntityFailed}, and Muster replaces the instance with a
+ * new one that starts from the stored state. The request is not retried.
+ *
+ * @param <E> the subclass itself
  */
 public abstract class Entity<E extends Entity<E>> {
     private final EntityBehavior behavior;
     private final Timers<E> timers;
 
-    /** Only subclasses make entities. */
+    /** Creates an entity without handlers. Muster creates instances through the factory of the {@link EntityType}. */
     protected Entity() {
         behavior = new EntityBehavior(getClass().getSimpleName(), this::onActivate, this::onPassivate);
         timers = new BehaviorTimers<>(behavior.sideEffects());
@@ -40,49 +62,69 @@ public abstract class Entity<E extends Entity<E>> {
     }
 
     /**
-     * Declares how requests of one record type are handled; to be called in the constructor, once for each.
+     * Registers the handler for one request type. Call this in the constructor, once for each request that the entity
+     * accepts.
      *
-     * @throws IllegalStateException when the type has a handler already, or the entity is constructed
+     * @param type the request's record class
+     * @param handler returns the {@link Effect} of the request; it runs on the entity's thread and should not block
+     * @throws IllegalStateException if the type already has a handler, or the constructor has returned
      */
-    @SuppressWarnings("unchecked") // the behavior calls a handler only with instances of the class it was declared for
+    // The behavior calls a handler only with instances of the class that it was registered for.
+    @SuppressWarnings("unchecked")
     protected final <R, Q extends Request<E, R>> void on(
             Class<Q> type, Function<? super Q, ? extends Effect<R>> handler) {
         behavior.handlers().addRequestHandler(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
     }
 
     /**
-     * Declares what happens when a message of one record type, which this entity has sent by {@link Persisted#thenSend}, is answered; to be called in the
-     * constructor. What the handler stores counts once.
+     * Registers a handler for the reply to an outbox message that this entity has sent with {@link Persisted#thenSend}.
+     * Call this in the constructor. Without such a handler, the reply is discarded.
      *
      * <pre>{@code
      * onReply(Stock.Take.class, (take, left) -> persist(new Taken(take.item())).thenDone());
      * }</pre>
      *
-     * @throws IllegalStateException when the type has such a handler already, or the entity is constructed
+     * <p>The handler's write takes effect exactly once. If the handler throws or its write is rejected, the reply is
+     * delivered again after a backoff.
+     *
+     * @param messageType the record class of the message that was sent
+     * @param handler receives the message and its reply, which is null if the reply type is {@code Void}
+     * @throws IllegalStateException if the type already has a reply handler, or the constructor has returned
      */
-    @SuppressWarnings({"unchecked", "NullAway"}) // the reply is what the request declares: R, null only for Void
+    // The reply has the type R that the request declares, and is null only for Void.
+    @SuppressWarnings({"unchecked", "NullAway"})
     protected final <R, Q extends Request<?, R>> void onReply(
             Class<Q> messageType, BiFunction<? super Q, ? super R, Effect<Void>> handler) {
         behavior.handlers().addReplyHandler(messageType, (message, reply) -> handler.apply((Q) message, (R) reply));
     }
 
     /**
-     * The same when the other entity refuses the message, with its reason. Where there is no such handler, refusals are logged.
+     * Registers a handler that runs when the receiver rejects an outbox message that this entity has sent with
+     * {@link Persisted#thenSend}. Call this in the constructor. Without such a handler, the rejection is only logged.
+     * The guarantees of {@link #onReply} apply.
      *
      * <pre>{@code
      * onRejected(Shop.Credit.class, (credit, reason) -> persist(new Returned(credit.cents())).thenDone());
      * }</pre>
+     *
+     * @param messageType the record class of the message that was sent
+     * @param handler receives the message and the reason for the rejection
+     * @throws IllegalStateException if the type already has a rejection handler, or the constructor has returned
      */
-    @SuppressWarnings("unchecked") // the behavior calls it only with messages of the class it was declared for
+    // The behavior calls the handler only with messages of the class that it was registered for.
+    @SuppressWarnings("unchecked")
     protected final <Q extends Request<?, ?>> void onRejected(
             Class<Q> messageType, BiFunction<? super Q, String, Effect<Void>> handler) {
         behavior.handlers().addRejectionHandler(messageType, (message, reason) -> handler.apply((Q) message, reason));
     }
 
     /**
-     * Accepts a request in the form that an earlier release used, and converts it to one that has a handler. Call this in the constructor of the
-     * entity that receives the request. It applies to stored messages and reminders, which may be read many releases after they were written, and to
-     * requests from callers of the earlier release during a rollout. The sender's {@link #onReply} and {@link #onRejected} get the converted request.
+     * Registers a conversion from an older version of a request to one that has a handler. Call this in the constructor
+     * of the entity that receives the request.
+     *
+     * <p>The conversion applies to outbox messages and reminders, which may be read many releases after they were
+     * stored, and to requests from nodes of the previous release during a rolling release. The sender's
+     * {@link #onReply} and {@link #onRejected} handlers get the converted request.
      *
      * <pre>{@code
      * @Wire(version = 2) public record Credit(long cents, String currency) implements Request<Shop, Void> {}
@@ -91,14 +133,14 @@ public abstract class Entity<E extends Entity<E>> {
      * upcastRequest(FirstCredit.class, Credit.class, old -> new Credit(old.euros() * 100, "EUR"));
      * }</pre>
      *
-     * <p>Both forms have the reply type of {@code currentType}. The upcast can be removed once no such request is pending; until then, a release without
-     * it is refused at start.
+     * <p>Both versions have the reply type of {@code currentType}. You can remove the upcast once no request of the
+     * older version is pending. Until then, a node whose release lacks it fails to start.
      *
-     * @param oldType a record with the wire name, version and components that the request had
+     * @param oldType a record with the wire name, version and components that the request used to have
      * @param currentType a request for which this entity has a handler
-     * @param upcast must have no side effects, because it runs on any thread and possibly more than once. If it throws or returns null, an ask fails
-     *     with {@link UnserializableMessage}, and a stored request stays pending
-     * @throws IllegalStateException when {@code oldType} already has an upcast, or the constructor has returned
+     * @param upcast must have no side effects, because it runs on any thread and possibly more than once. If it throws
+     *     or returns null, an ask fails with {@link UnserializableMessage}, and a stored request stays pending
+     * @throws IllegalStateException if {@code oldType} already has an upcast, or the constructor has returned
      */
     protected final <O, Q extends Request<E, ?>> void upcastRequest(
             Class<O> oldType, Class<Q> currentType, Function<? super O, ? extends Q> upcast) {
@@ -106,16 +148,21 @@ public abstract class Entity<E extends Entity<E>> {
     }
 
     /**
-     * Stores messages and reminders of a new form in an earlier one while a release serves, or may come back, that cannot read the new form. Call this
-     * in the constructor of the entity that receives the request, together with the {@link #upcastRequest} for the way back. Without it, a request
-     * that would store such a message or reminder waits until the rollout is over. Requests sent by {@code ask} and {@code tell} are not converted.
+     * Registers a conversion that stores outbox messages and reminders in an older version, for as long as a release
+     * that cannot read the current version is running or may be rolled back to. Call this in the constructor of the
+     * entity that receives the request, together with the matching {@link #upcastRequest}.
      *
      * <pre>{@code
      * downcastRequest(Credit.class, FirstCredit.class, credit -> new FirstCredit(credit.cents() / 100));
      * }</pre>
      *
-     * @param downcast must have no side effects and must not return null; it runs in the handler of the sender
-     * @throws IllegalStateException when {@code currentType} already has a downcast, or the constructor has returned
+     * <p>Without a downcast, a request whose handler would store such a message or reminder waits until the rollout is
+     * over. Requests sent with {@code ask} and {@code tell} are not converted.
+     *
+     * @param currentType the current version of the request
+     * @param oldType the version that the previous release reads
+     * @param downcast must have no side effects and must not return null; it runs in the sender's handler
+     * @throws IllegalStateException if {@code currentType} already has a downcast, or the constructor has returned
      */
     protected final <Q extends Request<E, ?>, O> void downcastRequest(
             Class<Q> currentType, Class<O> oldType, Function<? super Q, ? extends O> downcast) {
@@ -123,24 +170,34 @@ public abstract class Entity<E extends Entity<E>> {
                 .addRequestDowncast(currentType, oldType, request -> downcast.apply(currentType.cast(request)));
     }
 
-    /** Answers with {@code value}. */
+    /** Returns an effect that replies with {@code value} and leaves the stored state unchanged. */
     protected final <R> Effect<R> reply(R value) {
         return new Effect.Reply<>(value);
     }
 
-    /** Refuses the request; the caller gets {@link RequestRejected} with this reason. */
+    /**
+     * Returns an effect that rejects the request and leaves the stored state unchanged.
+     *
+     * @param reason the message of the {@link RequestRejected} that the caller gets
+     */
     protected final <R> Effect<R> reject(String reason) {
         return new Effect.Reject<>(reason);
     }
 
-    /** Acknowledges without a value. */
+    /**
+     * Returns an effect that acknowledges a request whose reply type is {@code Void} and leaves the stored state
+     * unchanged.
+     */
     protected final Effect<Void> done() {
         return new Effect.Done();
     }
 
     /**
-     * Answers later: the request waits in {@code waiting}, which another handler empties. Nobody waits for the answer to what is told, or to what the
-     * entity sends itself by timers and pipes; such a request is over with this.
+     * Returns an effect that defers the reply. The request is parked in {@code waiting} until another handler calls
+     * {@link Waiting#replyAll} or {@link Waiting#rejectAll}. The caller's timeout still applies.
+     *
+     * <p>Tells, timer requests and pipe results have no caller that waits for a reply, so they are not parked and are
+     * simply complete.
      */
     protected final <R> Effect<R> replyLater(Waiting<R> waiting) {
         behavior.sideEffects().deferReplyTo(waiting.replies());
@@ -148,27 +205,30 @@ public abstract class Entity<E extends Entity<E>> {
     }
 
     /**
-     * This entity's id.
+     * Returns this entity's id.
      *
-     * @throws IllegalStateException in the constructor, where it is not known yet
+     * @throws IllegalStateException if called in the constructor, before the id has been assigned
      */
     protected final String id() {
         return behavior.id();
     }
 
     /**
-     * A reference to this entity, to give away or to send itself requests.
+     * Returns a reference to this entity, for example to send itself a request.
      *
-     * @throws IllegalStateException in the constructor
+     * @throws IllegalStateException if called in the constructor
      */
-    @SuppressWarnings("unchecked") // E is the class itself
+    @SuppressWarnings("unchecked") // E is the subclass itself.
     protected final EntityRef<E> self() {
         return entity((Class<E>) getClass(), id());
     }
 
     /**
-     * A reference to another entity, of this type or another. What a handler sends leaves after its write is stored, in order; when the handler
-     * throws or its write is refused, nothing leaves, and nobody hears of an ask. Handlers must not wait for answers; {@link #pipe} delivers them as requests:
+     * Returns a reference to an entity of any registered type.
+     *
+     * <p>Requests that a handler sends through the reference are held back until its write has committed, and are then
+     * sent in order. If the handler throws or its write is rejected, they are never sent. A handler must not block on a
+     * reply. Use {@link #pipe} to receive the reply as another request:
      *
      * <pre>{@code
      * on(Order.class, order -> {
@@ -177,16 +237,21 @@ public abstract class Entity<E extends Entity<E>> {
      * });
      * }</pre>
      *
-     * @throws IllegalArgumentException when the node does not know the type, or the id is empty, too long, or not Unicode
-     * @throws IllegalStateException in the constructor
+     * @param id from 1 byte to 1 KiB of UTF-8
+     * @throws IllegalArgumentException if the type is not registered with the node, or the id is empty, too long or not
+     *     valid Unicode
+     * @throws IllegalStateException if called in the constructor
      */
     protected final <T extends Entity<T>> EntityRef<T> entity(Class<T> type, String id) {
         return behavior.reference(type, id);
     }
 
     /**
-     * The time now, by the clock of this node; in an {@link EntityKit} virtual time, which a test can move. Another node's clock may be a
-     * little behind: a time that was stored there may be later than now. {@code apply} must not ask for the time: put it into the event.
+     * Returns the current time of this node's clock, or the virtual time in an {@link EntityKit}. Use it instead of
+     * {@link Instant#now()} so that tests can control time.
+     *
+     * <p>The clocks of nodes differ slightly, so a time that was stored on another node may be later than this one. Do
+     * not call this in {@link EventSourcedEntity#apply}; put the time into the event instead:
      *
      * <pre>{@code
      * on(Reserve.class, reserve -> persist(new Reserved(reserve.item(), now().plus(TEN_MINUTES))).thenDone());
@@ -196,30 +261,45 @@ public abstract class Entity<E extends Entity<E>> {
      * }
      * }</pre>
      *
-     * @throws IllegalStateException in the constructor
+     * @throws IllegalStateException if called in the constructor
      */
-    protected Instant now() { // not final: an entity may have had a method of that name before
+    protected Instant now() { // Not final, because an existing subclass may already declare this method.
         return behavior.now();
     }
 
-    /** This entity's timers. */
+    /**
+     * Returns this entity's in-memory timers. For a timer that survives passivation and crashes, use
+     * {@link Persisted#remind}.
+     */
     protected final Timers<E> timers() {
         return timers;
     }
 
     /**
-     * Sends this entity the request that {@code request} makes of the value of {@code stage}, when it completes. When the stage
-     * or the function fails, that counts as a failing handler: it is logged, and the entity restarts.
+     * Converts the result of an asynchronous operation into a request to this entity, which is queued like any other.
+     * The entity handles other requests in the meantime.
      *
-     * <p>An entity whose pipe is under way does not leave memory as idle or to make room. When its shard moves, it fails or its node ends,
-     * the request is lost, as timers are: begin lasting work again in {@link #onActivate}. While 1000 pipes are under way, requests of
-     * others are refused as {@link Overloaded}.
+     * <p>If the stage fails or the function throws, the failure is logged and the entity restarts, as if a handler had
+     * thrown. To handle the failure yourself, use {@link #pipe(CompletionStage, Function, Function)}.
+     *
+     * <p>An entity with a pending pipe is neither passivated as idle nor evicted, and one with 1000 pending pipes
+     * rejects incoming requests with {@link Overloaded}, so give every stage a timeout. The result is lost if the
+     * entity moves or fails, or if its node stops. If the work must complete, record it in the state and restart it in
+     * {@link #onActivate}.
+     *
+     * @param stage the operation, such as an HTTP call or an ask to another entity
+     * @param request converts the stage's value to a request; it runs on the entity's thread
      */
     protected final <T> void pipe(CompletionStage<T> stage, Function<? super T, ? extends Request<E, ?>> request) {
         pipe(stage, request, Entity::rethrow);
     }
 
-    /** As {@link #pipe(CompletionStage, Function)}, with a request for the case that the stage fails. */
+    /**
+     * Like {@link #pipe(CompletionStage, Function)}, but also converts a failure of the stage into a request.
+     *
+     * @param onFailure receives the cause of the failure, without a wrapping {@link CompletionException}; it runs on
+     *     the entity's thread
+     */
     protected final <T> void pipe(
             CompletionStage<T> stage,
             Function<? super T, ? extends Request<E, ?>> request,
@@ -231,8 +311,8 @@ public abstract class Entity<E extends Entity<E>> {
     }
 
     /**
-     * Runs blocking work, such as a JDBC query or an HTTP call, on another thread, and sends this entity the request that
-     * the work returns. The entity handles other requests meanwhile.
+     * Runs blocking work, such as a JDBC query or an HTTP call, on another thread, and sends this entity the request
+     * that the work returns. The entity handles other requests meanwhile.
      *
      * <pre>{@code
      * on(Refresh.class, refresh -> {
@@ -243,12 +323,13 @@ public abstract class Entity<E extends Entity<E>> {
      * }</pre>
      *
      * <p>The work starts after the handler's write has committed, and not at all if the handler throws. It runs on a
-     * virtual thread on JDK 21 and later, and otherwise in a pool of {@code muster.blocking.call-threads} threads for each
-     * entity type. It must not touch the entity's state or fields, so copy what it needs into local variables. If it
-     * throws, the failure is logged and the entity restarts. The rules and limits of {@link #pipe} apply. In an {@link
-     * EntityKit}, the work runs on the test's thread.
+     * virtual thread on JDK 21 and later, and otherwise in a pool of {@code muster.blocking.call-threads} threads for
+     * each entity type. It must not touch the entity's state or fields, so copy what it needs into local variables. If
+     * it throws, the failure is logged and the entity restarts. The rules and limits of {@link #pipe} apply. In an
+     * {@link EntityKit}, the work runs on the test's thread.
      */
-    protected void pipeBlocking(Callable<? extends Request<E, ?>> work) { // Not final: a subclass may have this method.
+    // Not final, because an existing subclass may already declare this method.
+    protected void pipeBlocking(Callable<? extends Request<E, ?>> work) {
         pipeBlocking(work, request -> request);
     }
 
@@ -264,8 +345,8 @@ public abstract class Entity<E extends Entity<E>> {
     /**
      * Like {@link #pipeBlocking(Callable, Function)}, but a failure becomes a request, too.
      *
-     * @param onFailure receives what the work threw, or {@link Overloaded} if the entity type already had 10,000 blocking
-     *     calls in progress on this node; it runs on the entity's thread
+     * @param onFailure receives what the work threw, or {@link Overloaded} if the entity type already had 10,000
+     *     blocking calls in progress on this node; it runs on the entity's thread
      */
     protected <T> void pipeBlocking(
             Callable<T> work,
@@ -290,22 +371,30 @@ public abstract class Entity<E extends Entity<E>> {
         throw failure instanceof RuntimeException unchecked ? unchecked : new CompletionException(failure);
     }
 
-    /** Called when the entity has come into memory with its stored state, before the first request. */
+    /**
+     * Called when the entity is activated, after its stored state has been recovered and before its first request.
+     * Override it to restart timers and pipes from the state. It runs on the entity's thread, like a handler. The
+     * default does nothing.
+     */
     protected void onActivate() {}
 
-    /** Called when the entity leaves memory in good order: idle, or its shard moves. Not called after a crash or a failure. */
+    /**
+     * Called when the entity is passivated gracefully: because it is idle, is evicted to make room, or its shard moves.
+     * It is not called after a crash or a failed handler. Requests that it sends to other entities are sent, but timers
+     * and pipes that it starts are ignored. The default does nothing.
+     */
     protected void onPassivate() {}
 
-    /** The machine behind this entity, for its host. */
+    /** Returns the state machine through which the hosting node runs this entity. */
     final EntityBehavior behavior() {
         return behavior;
     }
 
-    /** The user's view of the behavior's timers. */
+    /** Implements {@link Timers} by recording each call as an output of the current handler. */
     private record BehaviorTimers<E extends Entity<E>>(SideEffectCollector sideEffects) implements Timers<E> {
         @Override
         public void after(String key, Duration delay, Request<E, ?> request) {
-            boolean isOverdue = delay.isNegative(); // a deadline may have passed while the entity was away
+            boolean isOverdue = delay.isNegative(); // A deadline may have passed while the entity was passivated.
             sideEffects.addOutput(new BehaviorOutput.Schedule(key, isOverdue ? Duration.ZERO : delay, request));
         }
 

@@ -4,18 +4,22 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Anything that keeps an entity from answering a request with its reply. Each kind says whether state may have changed:
+ * The base class of all failures of a request to an entity. The subclass determines whether the request may have taken
+ * effect, and therefore whether a retry is safe:
  *
- * <pre>
- *  {@link RequestRejected}        no: the entity refused
- *  {@link Overloaded}             no: refused before the entity saw it
- *  {@link NotOwner}               no: it came to a node that does not host the entity any more, may not act for it, or is of another release
- *  {@link RequestForgotten}       perhaps, long ago: it had a key that the entity may have forgotten
- *  {@link UnserializableMessage}  no, unless it is the reply that could not be encoded
- *  {@link EntityFailed}           no, unless it failed as it made the reply after a write
- *  {@link WriteFailed}            perhaps: the store may have failed after the write
- *  {@link AskTimeout}             perhaps, now or later
- * </pre>
+ * <ul>
+ *   <li>{@link RequestRejected}: no effect. The handler rejected the request.
+ *   <li>{@link Overloaded}: no effect. A queue was full; retry later.
+ *   <li>{@link NotOwner}: no effect. The node that received the request could not run it; retry.
+ *   <li>{@link RequestForgotten}: no effect now, but an earlier request with the same idempotency key may have run.
+ *   <li>{@link UnserializableMessage}: no effect, unless only the reply could not be serialized.
+ *   <li>{@link EntityFailed}: no effect, unless only the reply function failed after the write.
+ *   <li>{@link WriteFailed}: unknown. The write may have been stored before the store failed.
+ *   <li>{@link AskTimeout}: unknown. The request may have run, and may still run later.
+ * </ul>
+ *
+ * <p>{@link EntityRef#await} throws these exceptions directly. The stage returned by {@link EntityRef#ask(Request)}
+ * completes exceptionally with them, so {@code join()} and dependent stages wrap them in a {@link CompletionException}.
  */
 public abstract sealed class EntityException extends RuntimeException
         permits RequestRejected,
@@ -28,7 +32,10 @@ public abstract sealed class EntityException extends RuntimeException
                 UnserializableMessage {
     private static final long serialVersionUID = 1L;
 
-    /** Waits for an answer, and fails with one of these if that is why there is none. */
+    /**
+     * Blocks until the stage completes. If it failed with an {@code EntityException}, throws that exception without its
+     * {@link CompletionException} wrapper.
+     */
     static <R> R joinAndUnwrap(CompletionStage<R> reply) {
         try {
             return reply.toCompletableFuture().join();

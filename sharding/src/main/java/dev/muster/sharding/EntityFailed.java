@@ -1,19 +1,24 @@
 package dev.muster.sharding;
 
 /**
- * The entity's own code threw, its stored state could not be read back, or it stays down after several such failures in a row; the
- * message has the type and text of the fault, or says when the entity starts again. The state is as before, with one exception: when
- * the code threw as it made the reply after a write, that write stands. The entity restarts from its stored state.
+ * Indicates that the entity's code threw or returned null, that its stored state could not be read, or that it is down
+ * after repeated failures. The message contains the type and text of the fault, or the time until the entity restarts.
+ *
+ * <p>The state is unchanged, with one exception: if the function passed to {@link Persisted#thenReply} threw after the
+ * commit, the write remains. The entity restarts from its stored state.
  */
 public final class EntityFailed extends EntityException {
     private static final long serialVersionUID = 1L;
 
-    /** With a sentence for whoever reads the log. */
+    /** Creates an exception with the given detail message. */
     public EntityFailed(String message) {
         super(message);
     }
 
-    /** With the cause, when it happened in this process. */
+    /**
+     * Creates an exception with the given detail message and cause. The cause is available only in the process where
+     * the failure occurred.
+     */
     public EntityFailed(String message, Throwable cause) {
         super(message, cause);
     }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * One entity under test, without a cluster and in milliseconds.
+ * Runs one entity or workflow in a unit test, without a cluster or a store and in virtual time.
  *
  * <pre>{@code
  * EntityKit<Counter> kit = EntityKit.of(Counter::new, "c1");
@@ -17,10 +17,18 @@ import java.util.function.Supplier;
  * assertThat(kit.state()).isEqualTo(3L);
  * }</pre>
  *
- * <p>Requests, replies, events and states pass through the real encoding, so what cannot travel fails here. Time is virtual: it
- * begins with 2026 in UTC, and moves only with {@link #advance}. An entity that is idle for as long as its settings say leaves memory, as in a
- * cluster, and the next request brings it back. What a pipe delivers, and what the entity sends itself, is handled with the same call
- * or the next one. What it sends to others is recorded: see {@link #sent}. Not thread safe.
+ * <p>Requests, replies, events and states pass through the same encoding and size limits as on a node, so a type that
+ * cannot be serialized fails in the test too.
+ *
+ * <p>Virtual time starts at 2026-01-01T00:00:00Z and changes only through {@link #advance} and {@link #restartAt}. An
+ * entity that stays idle long enough is passivated, as on a node, and the next request reactivates it.
+ *
+ * <p>The kit runs no other entities. It records the requests sent to them in {@link #sent}, and the test responds on
+ * their behalf. Such responses, pipe results and requests that the entity sends to itself are queued, and are processed
+ * by {@link #ask}, {@link #askOnce}, {@link #advance} and {@link #sent}. {@link #state} and {@link #events} only read,
+ * so call {@code advance(Duration.ZERO)} first if something may be queued.
+ *
+ * <p>The entity's code runs on the test's thread. This class is not thread safe.
  *
  * @param <E> the entity class
  */
@@ -33,25 +41,33 @@ public final class EntityKit<E extends Entity<E>> {
     }
 
     /**
-     * Starts an entity that has nothing stored yet.
+     * Creates a kit with the default settings and activates an entity that has nothing stored yet.
      *
-     * @throws IllegalArgumentException when a request has no handler, or a type cannot be serialized
+     * @param factory creates a new instance for each activation
+     * @param id the entity's id
+     * @throws IllegalArgumentException if a request has no handler, or a type cannot be serialized
      */
     public static <E extends Entity<E>> EntityKit<E> of(Supplier<E> factory, String id) {
         return of(factory, id, EntitySettings.defaults());
     }
 
-    /** The same with the settings that the entity has on its nodes. */
+    /**
+     * Like {@link #of(Supplier, String)}, with the settings that the entity type has in production. The kit applies
+     * their idle time and ask timeout.
+     */
     public static <E extends Entity<E>> EntityKit<E> of(Supplier<E> factory, String id, EntitySettings settings) {
         return new EntityKit<>(factory, id, settings);
     }
 
     /**
-     * Sends a request and carries out what the entity decides.
+     * Sends a request, runs its handler and applies the effect before returning. Queued responses and pipe results are
+     * processed before and after the request.
      *
-     * @throws EntityFailed when the handler throws; as in a cluster, the entity has restarted from what is stored by then
-     * @throws Overloaded when 1000 pipes are under way
-     * @throws UnserializableMessage when the request, its reply, an event or a state cannot be encoded
+     * @return the reply or rejection, and the events that the request wrote
+     * @throws EntityFailed if the handler throws; as on a node, the entity has restarted from its stored state by then
+     * @throws Overloaded if the entity has 1000 pending pipes
+     * @throws NotOwner if the request needs room in a full outbox; a node would queue it instead
+     * @throws UnserializableMessage if the request, its reply, an event or the state cannot be encoded
      */
     public <R> Outcome<R> ask(Request<E, R> request) {
         Outcome<R> outcome = new Outcome<>();
@@ -60,9 +76,11 @@ public final class EntityKit<E extends Entity<E>> {
     }
 
     /**
-     * The same for a request with a key, which runs once: see {@link EntityRef#once(String)}.
+     * Like {@link #ask}, with an idempotency key: a repeated request gets the stored reply and does not run the
+     * handler. See {@link EntityRef#once(String)}.
      *
-     * @throws IllegalStateException when the entity stores nothing
+     * @param key the idempotency key, of 1 to 200 characters
+     * @throws IllegalStateException if the entity type stores nothing
      */
     public <R> Outcome<R> askOnce(String key, Request<E, R> request) {
         Outcome<R> outcome = new Outcome<>();
@@ -70,70 +88,98 @@ public final class EntityKit<E extends Entity<E>> {
         return outcome;
     }
 
-    /** Passivates the entity and starts it again from what is stored. Timers end; {@link Entity#onActivate} runs again. */
+    /**
+     * Passivates the entity and recovers a new instance from what it has stored. Timers are canceled, queued pipe
+     * results are dropped, and {@link Entity#onActivate} runs again.
+     */
     public void restart() {
         host.restartAt(host.now());
     }
 
-    /** The same at another time, which may be earlier than now. */
+    /**
+     * Like {@link #restart}, but also sets the virtual time.
+     *
+     * @param now the new time, which may be earlier than the current one
+     */
     public void restartAt(Instant now) {
         host.restartAt(now);
     }
 
     /**
-     * Starts the entity from events that an earlier release has stored, in the place of all that was stored here. Each is a record as it was then:
-     * one that {@link EventSourcedEntity#upcast} is declared for, a present one, or one that the test declares with the name of a present one.
+     * Replaces everything that the kit has stored with the given events, and recovers the entity from them. Use this to
+     * test that the entity can read the events of an earlier release:
      *
      * <pre>{@code
      * kit.restartFromEvents(new FirstAdded(3), new Added(4, "gift"));
      * }</pre>
      *
-     * @throws UnserializableMessage when the entity cannot read one of them
+     * @param events the events as they were stored. Each is a record that has an {@linkplain EventSourcedEntity#upcast
+     *     upcast}, a current event, or a record that the test declares with the {@linkplain Wire wire name} of a
+     *     current event
+     * @throws UnserializableMessage if the entity cannot read one of the events
      */
     public void restartFromEvents(Object... events) {
         host.restartFromEvents(List.of(events));
     }
 
     /**
-     * The same from a state: that of a {@link DurableEntity}, or of an {@link EventSourcedEntity} whose events are deleted.
+     * Replaces everything that the kit has stored with the given state, and recovers the entity from it. Use this to
+     * test that the entity can read the state of an earlier release. For an {@link EventSourcedEntity}, it simulates a
+     * snapshot whose events have been deleted.
      *
-     * @throws UnserializableMessage when the entity cannot read it, or needs the events
+     * @throws UnserializableMessage if the entity cannot read the state, or would need the deleted events
      */
     public void restartFromState(Object state) {
         host.restartFromState(state);
     }
 
-    /** The name under which its events are stored: its type and its id, as in {@code Order|17}. */
+    /**
+     * Returns the id under which the entity's events are stored. It consists of the type name and the entity id, as in
+     * {@code Order|17}.
+     */
     public String persistenceId() {
         return host.persistenceId();
     }
 
-    /** The virtual time, which is what {@link Entity#now} says. */
+    /** Returns the virtual time, which {@link Entity#now} returns too. */
     public Instant now() {
         return host.now();
     }
 
     /**
-     * The state.
+     * Returns the entity's current state. This does not process queued responses or pipe results; call
+     * {@code advance(Duration.ZERO)} first to include their effects.
      *
-     * @throws IllegalStateException when the entity keeps none
+     * @throws IllegalStateException if the entity type stores nothing
      */
     public Object state() {
         return host.state();
     }
 
-    /** All events written so far, in order. */
+    /**
+     * Returns all events written so far, in order. This does not process queued responses or pipe results; call
+     * {@code advance(Duration.ZERO)} first to include their effects.
+     */
     public List<Object> events() {
         return host.events();
     }
 
-    /** All requests that the entity sent to others so far, in order. */
+    /**
+     * Processes queued responses and pipe results, then returns all asks, tells and outbox messages that the entity has
+     * sent to other entities so far, in order. Requests that it sent to itself are not included.
+     */
     public List<Sent> sent() {
         host.runPendingTasks();
         return List.copyOf(sent);
     }
 
-    /** Lets virtual time pass: fires the timers that fall due, in order, and has the entity leave memory when it has been idle. */
+    /**
+     * Processes queued responses and pipe results, then advances virtual time. Timers, reminders and ask timeouts that
+     * become due fire in order, and the entity is passivated if it stays idle long enough.
+     *
+     * @param duration how far to advance; {@link Duration#ZERO} processes only what is queued or already due
+     * @throws EntityFailed if a handler throws
+     */
     public void advance(Duration duration) {
         host.advance(duration);
     }

@@ -5,70 +5,106 @@ import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The address of one entity, wherever in the cluster it lives, and whether or not it is in memory now. Cheap to make and to
- * hold; safe for use from any thread.
+ * A reference to one entity, through which you send it requests. It works wherever in the cluster the entity runs, and
+ * a request activates the entity if it is not in memory.
+ *
+ * <pre>{@code
+ * EntityRef<Account> account = node.entity(Account.class, "ann");
+ *
+ * account.ask(new Deposit(500));                   // at most once, with a reply
+ * account.tell(new Touch());                       // at most once, without a reply
+ * account.once("order-17").ask(new Withdraw(200)); // once per key, retried across failovers
+ * }</pre>
+ *
+ * <p>Requests from one sender to one entity arrive in the order in which they were sent, unless they have to be
+ * retried. References are cheap to create and to keep, and they are thread safe.
  *
  * @param <E> the entity class
  */
 public interface EntityRef<E extends Entity<E>> {
-    /** The entity's id. */
+    /** Returns the entity's id. */
     String id();
 
     /**
-     * Sends a request and returns its reply, within the entity type's {@link EntitySettings#askTimeout() ask timeout}.
+     * Sends a request and returns its reply asynchronously. The timeout is the entity type's
+     * {@linkplain EntitySettings#askTimeout() ask timeout}, 5 seconds by default.
      *
-     * <p>The stage fails with an {@link EntityException}: {@link RequestRejected}, {@link EntityFailed}, {@link WriteFailed},
-     * {@link Overloaded}, {@link NotOwner}, {@link UnserializableMessage}, or {@link AskTimeout}. After {@code AskTimeout} the request may or may not have been
-     * carried out. It completes on one of the entity threads, or on a thread that waits for it, so callbacks should not block.
+     * <p>The request runs at most once. If its node fails, the ask fails with {@link AskTimeout} and is not resent,
+     * because it may already have run. To get through a failover without an error, use {@link #once(String)}.
      *
-     * <p>While two releases of the application serve, the owner may not know a request yet. It does nothing then, and the request is sent again, at
-     * intervals that grow to a second, until it is answered or its time is up. Requests that were sent after it may overtake it.
+     * <p>During a rolling release, the entity's owner may not support the request yet. It then does nothing, and the
+     * request is resent at intervals that grow to one second until it gets a reply or times out. Later requests can
+     * overtake it.
+     *
+     * @return a stage that completes with the reply, or fails with {@link RequestRejected}, {@link EntityFailed},
+     *     {@link WriteFailed}, {@link Overloaded}, {@link NotOwner}, {@link UnserializableMessage} or
+     *     {@link AskTimeout}. It completes on an entity thread or on a thread that is waiting for it, so callbacks
+     *     should not block
      */
     <R> CompletionStage<R> ask(Request<E, R> request);
 
-    /** As {@link #ask(Request)}, with its own timeout, which must be positive. */
+    /**
+     * Like {@link #ask(Request)}, with a timeout for this request.
+     *
+     * @param timeout how long to wait for the reply; positive and at most one hour
+     * @throws IllegalArgumentException if the timeout is out of range
+     */
     <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout);
 
     /**
-     * Sends a request and forgets it: at most once, without an answer. One that its owner does not know yet is repeated as an {@link #ask(Request)}
-     * is, for the type's ask timeout; then it is dropped, which is counted and logged. So is what a handler tells when too much waits on this node, as it
-     * leaves only after the handler has ended.
+     * Sends a one-way request (fire-and-forget). It runs at most once, and the sender learns neither its reply nor its
+     * failure.
      *
-     * @throws UnserializableMessage when the request cannot be encoded
-     * @throws Overloaded when too much waits on this node for the way to the entity; nothing was sent
-     * @throws NotOwner when an entity sends it whose node may not act for entities now; nothing was sent
+     * <p>During a rolling release, a request that the entity's owner does not support yet is resent as for
+     * {@link #ask(Request)}. If the type's ask timeout expires first, the request is dropped, counted and logged. The
+     * same happens to a handler's tell if the node's send queue is full: it is sent only after the handler has
+     * returned, so there is no caller left to throw {@link Overloaded} to.
+     *
+     * @throws UnserializableMessage if the request cannot be encoded
+     * @throws Overloaded if this node has too many messages queued for the entity's shard or node; nothing was sent
+     * @throws NotOwner if the sender is an entity whose node has lost its lease; nothing was sent
      */
     void tell(Request<E, ?> request);
 
     /**
-     * Asks under a key of yours, such as the number of an order, so that the request runs once, however often it is sent. The entity stores the answer
-     * with what the request has changed, and gives it again to whoever asks again. Only for entities that store something.
+     * Returns a reference that sends a request with an idempotency key, so that the request runs once however often it
+     * is sent. The entity stores its reply in the same write as its changes, and a later request with the same key gets
+     * the stored reply without running the handler.
      *
-     * <p>This form is for retries within an hour, the time for which answers are kept unless it is set otherwise. Whoever tries again later has to say
-     * when the key was used first: {@link #once(String, Instant)}.
+     * <pre>{@code
+     * account.once("order-17").ask(new Withdraw(500));
+     * }</pre>
      *
-     * @param key of 1 to 200 characters; names one request to this entity
-     * @throws IllegalStateException when the entity stores nothing
+     * <p>An entity keeps replies for one hour ({@code muster.once.remember}) and keeps at most 10,000 of them
+     * ({@code muster.once.most}); a {@link DurableEntity} keeps at most 200. If you might retry after the reply has
+     * been discarded, use {@link #once(String, Instant)}, or the request could run again.
+     *
+     * @param key identifies one request to this entity, such as an order number; 1 to 200 characters
+     * @throws IllegalArgumentException if the key is empty, too long or not valid Unicode
+     * @throws IllegalStateException if the entity type stores nothing
      */
     default OnceRef<E> once(String key) {
         return once(key, Instant.now());
     }
 
     /**
-     * As {@link #once(String)}, for a key that may be older than what the entity remembers. Then it fails with {@link RequestForgotten} and does not run.
+     * Like {@link #once(String)}, for a retry that may come after the entity has discarded the stored reply. In that
+     * case the request fails with {@link RequestForgotten} instead of running a second time.
      *
-     * @param firstTried when the key was used first, as you have stored it with the key
+     * @param firstTried the time of the first attempt with this key; store it together with the key
      */
     default OnceRef<E> once(String key, Instant firstTried) {
         throw new UnsupportedOperationException("this EntityRef does not support once(...)");
     }
 
     /**
-     * Sends a request and blocks until its reply arrives. Use it in tests, in application threads and inside {@link
-     * Entity#pipeBlocking}. In a handler it works, but it blocks the entity and logs a warning; use {@link Entity#pipe}.
+     * Sends a request and blocks until its reply arrives. Use it in tests, in application threads and inside
+     * {@link Entity#pipeBlocking}. It also works in a handler, but blocks the entity and logs a warning; use
+     * {@link Entity#pipe} there.
      *
-     * @throws EntityException the failure that the stage of {@link #ask(Request)} would have
-     * @throws IllegalStateException if an entity awaits its own reply; nothing is sent then
+     * @return the reply, or null if the reply type is {@code Void}
+     * @throws EntityException if the request fails; see {@link #ask(Request)}
+     * @throws IllegalStateException if an entity awaits its own reply; nothing is sent in that case
      */
     default <R> R await(Request<E, R> request) {
         return EntityException.joinAndUnwrap(ask(request));

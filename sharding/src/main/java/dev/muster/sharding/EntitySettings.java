@@ -3,20 +3,29 @@ package dev.muster.sharding;
 import java.time.Duration;
 
 /**
- * How entities of one type live.
+ * The settings of one entity type. Instances are immutable: start from {@link #defaults()}, and each {@code with}
+ * method returns a modified copy.
  *
- * @param passivation when entities leave memory.
- * @param snapshots when event-sourced entities store their whole state, and which events stay.
- * @param askTimeout how long an ask without a timeout of its own waits. From 1 ms to an hour, and it should be longer than a
- *     failover. Default 5 s.
- * @param remember whether entities are started again when their shard has moved. Must be the same on all nodes. Default
- *     {@link Remember#NOTHING}.
- * @param stopDeadline how long an entity may take to stop when its shard moves; one that takes longer is named in the log.
- *     From 100 ms to an hour. Default 10 s; set it above the longest write.
- * @param restartBackoff how long an entity that fails again and again stays down.
- * @param heldMessages how many messages one node holds for shards of the type whose owner it does not know, while they move or
- *     their node is being replaced; beyond that messages are refused with {@link Overloaded}. From 1 to 10 000 000. Default
- *     100 000; choose it by the memory that so many messages take.
+ * <pre>{@code
+ * Node.named("shop")
+ *         .entity(Cart.class, Cart::new, EntitySettings.defaults().withPassivateAfter(Duration.ofMinutes(10)))
+ *         .start();
+ * }</pre>
+ *
+ * <p>These settings are made in code and have no configuration keys. A value that is out of range causes an
+ * {@link IllegalArgumentException}.
+ *
+ * @param passivation when entities are removed from memory
+ * @param snapshots when event-sourced entities store a snapshot, and how many events they retain
+ * @param askTimeout how long an ask without its own timeout waits for the reply. From 1 ms to 1 hour; the default is 5
+ *     s. See {@link #withAskTimeout} for its effect during a failover
+ * @param remember whether entities are reactivated without a request after their shard has moved. It must be the same
+ *     on all nodes; the default is {@link Remember#NOTHING}
+ * @param stopDeadline how long an entity may take to stop when its shard moves before it is reported in the log. From
+ *     100 ms to 1 hour; the default is 10 s
+ * @param restartBackoff how long an entity stays down after repeated failures
+ * @param heldMessages how many messages a node buffers for shards of this type whose owner is unknown. From 1 to
+ *     10,000,000; the default is 100,000
  */
 public record EntitySettings(
         PassivationSettings passivation,
@@ -26,13 +35,21 @@ public record EntitySettings(
         Duration stopDeadline,
         RestartBackoff restartBackoff,
         int heldMessages) {
+    /**
+     * Validates the settings.
+     *
+     * @throws IllegalArgumentException if a value is out of range
+     */
     public EntitySettings {
         requireBetween("askTimeout", askTimeout, Duration.ofMillis(1), Duration.ofHours(1));
         requireBetween("stopDeadline", stopDeadline, Duration.ofMillis(100), Duration.ofHours(1));
         requireBetween("heldMessages", heldMessages, 1, 10_000_000);
     }
 
-    /** The defaults. */
+    /**
+     * Returns the default settings: a 5 s ask timeout, passivation after 2 minutes, up to 100,000 entities in memory on
+     * each node, and a snapshot every 100 events.
+     */
     public static EntitySettings defaults() {
         return new EntitySettings(
                 PassivationSettings.defaults(),
@@ -44,64 +61,119 @@ public record EntitySettings(
                 100_000);
     }
 
-    /** These settings with another {@code passivation}. */
+    /** Returns a copy with all passivation settings replaced. The default is {@link PassivationSettings#defaults()}. */
     public EntitySettings withPassivation(PassivationSettings value) {
         return new EntitySettings(value, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages);
     }
 
-    /** These settings with another {@link PassivationSettings#after() idle time}. */
+    /**
+     * Returns a copy that passivates an entity after it has been idle for the given time. An entity with a running
+     * timer or a pending pipe is not idle. A longer time saves recoveries, and a shorter one saves memory.
+     *
+     * @param idleTime from 10 ms to 1 day; the default is 2 minutes
+     */
     public EntitySettings withPassivateAfter(Duration idleTime) {
         return withPassivation(new PassivationSettings(idleTime, passivation.capacity(), passivation.order()));
     }
 
-    /** These settings with another {@link PassivationSettings#capacity() capacity}. */
+    /**
+     * Returns a copy that limits how many entities of the type each node keeps in memory. Beyond the limit, entities
+     * are evicted before they are idle, which cancels their timers.
+     *
+     * @param maxEntities from 1 to 10,000,000; the default is 100,000
+     */
     public EntitySettings withCapacity(int maxEntities) {
         return withPassivation(new PassivationSettings(passivation.after(), maxEntities, passivation.order()));
     }
 
-    /** These settings with another {@link PassivationSettings#order() order} in which entities leave. */
+    /**
+     * Returns a copy that changes which entities are evicted first when a node exceeds the {@linkplain #withCapacity
+     * capacity}. The default is {@link EvictionOrder#LEAST_RECENTLY_USED}.
+     */
     public EntitySettings withEvictionOrder(EvictionOrder order) {
         return withPassivation(new PassivationSettings(passivation.after(), passivation.capacity(), order));
     }
 
-    /** These settings with another {@code snapshots}. */
+    /** Returns a copy with all snapshot settings replaced. The default is {@link SnapshotSettings#defaults()}. */
     public EntitySettings withSnapshots(SnapshotSettings value) {
         return new EntitySettings(passivation, value, askTimeout, remember, stopDeadline, restartBackoff, heldMessages);
     }
 
-    /** These settings with another {@link SnapshotSettings#every() distance} of snapshots. */
+    /**
+     * Returns a copy that makes an event-sourced entity store a snapshot after the given number of events. This limits
+     * how many events a recovery has to replay.
+     *
+     * @param events from 1 to 1,000,000; the default is 100
+     */
     public EntitySettings withSnapshotEvery(int events) {
         return withSnapshots(new SnapshotSettings(events, snapshots.keptEvents()));
     }
 
-    /** These settings with another {@link SnapshotSettings#keptEvents() number} of events that stay. */
+    /**
+     * Returns a copy that deletes old events once a snapshot covers them. By default, all events are retained. A
+     * consumer that has not read the deleted events yet sees a gap.
+     *
+     * @param events how many of the events covered by a snapshot are retained at least; about a tenth more may remain.
+     *     Must not be negative
+     */
     public EntitySettings withKeptEvents(long events) {
         return withSnapshots(new SnapshotSettings(snapshots.every(), events));
     }
 
-    /** These settings with another {@code askTimeout}. */
+    /**
+     * Returns a copy with another default timeout for asks.
+     *
+     * <p>During a failover, a longer timeout helps only a request that is buffered because its shard has no known
+     * owner. A request that was already sent to the failed owner fails with {@link AskTimeout} as soon as that node is
+     * removed, however long the timeout is. To get through a failover without an error, use
+     * {@link EntityRef#once(String)}.
+     *
+     * @param timeout from 1 ms to 1 hour; the default is 5 s
+     */
     public EntitySettings withAskTimeout(Duration timeout) {
         return new EntitySettings(
                 passivation, snapshots, timeout, remember, stopDeadline, restartBackoff, heldMessages);
     }
 
-    /** These settings with another {@code remember}. */
+    /**
+     * Returns a copy that sets whether entities are reactivated without a request after their shard has moved or their
+     * node has failed.
+     *
+     * @param mode must be the same on all nodes; the default is {@link Remember#NOTHING}
+     */
     public EntitySettings withRemember(Remember mode) {
         return new EntitySettings(passivation, snapshots, askTimeout, mode, stopDeadline, restartBackoff, heldMessages);
     }
 
-    /** These settings with another {@code stopDeadline}. */
+    /**
+     * Returns a copy that sets how long an entity may take to stop when its shard moves. An entity that takes longer is
+     * reported in the log. Choose a value above your slowest write.
+     *
+     * @param deadline from 100 ms to 1 hour; the default is 10 s
+     */
     public EntitySettings withStopDeadline(Duration deadline) {
         return new EntitySettings(passivation, snapshots, askTimeout, remember, deadline, restartBackoff, heldMessages);
     }
 
-    /** These settings with another {@code restartBackoff}. */
+    /**
+     * Returns a copy that sets how long an entity stays down after repeated failures. See {@link RestartBackoff}.
+     *
+     * @param minBackoff the backoff after the second consecutive failure, from 1 ms to {@code maxBackoff}; the default
+     *     is 100 ms
+     * @param maxBackoff the limit up to which the backoff doubles, at most 1 hour; the default is 10 s
+     */
     public EntitySettings withRestartBackoff(Duration minBackoff, Duration maxBackoff) {
         RestartBackoff value = new RestartBackoff(minBackoff, maxBackoff);
         return new EntitySettings(passivation, snapshots, askTimeout, remember, stopDeadline, value, heldMessages);
     }
 
-    /** These settings with another {@code heldMessages}. */
+    /**
+     * Returns a copy that limits how many messages a node buffers for shards of this type whose owner is unknown, as
+     * during a shard move or a failover. Further messages are rejected with {@link Overloaded}. Choose the limit by the
+     * memory that the buffered messages may take.
+     *
+     * @param maxMessages from 1 to 10,000,000; the default is 100,000
+     */
     public EntitySettings withHeldMessages(int maxMessages) {
         return new EntitySettings(
                 passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, maxMessages);

@@ -5,25 +5,26 @@ import dev.muster.sharding.codec.WireNames;
 import java.util.function.Supplier;
 
 /**
- * One kind of entity: its class, how an instance is made, and how instances live.
+ * The registration of an entity class with a node: the class, a factory for its instances, and its settings.
  *
- * @param type the entity class; its name on the wire is the simple name, or that of {@link Wire}
- * @param factory makes an instance; called on any thread, for each activation, and once when the cluster node starts
- * @param settings how instances live
+ * @param type the entity class; its wire name is its simple name, unless {@link Wire} specifies another
+ * @param factory creates a new instance of exactly that class. It is called on any thread, for each activation, and
+ *     also when the node starts, to inspect the entity's protocol
+ * @param settings the timeouts, limits, passivation and snapshot settings of the type
  */
 public record EntityType<E extends Entity<E>>(Class<E> type, Supplier<E> factory, EntitySettings settings) {
 
-    /** An entity type with default settings. */
+    /** Returns an entity type with the {@linkplain EntitySettings#defaults() default settings}. */
     public static <E extends Entity<E>> EntityType<E> of(Class<E> type, Supplier<E> factory) {
         return new EntityType<>(type, factory, EntitySettings.defaults());
     }
 
-    /** The stable name: part of each persistence id and of each message. */
+    /** Returns the type's stable wire name, which is part of each persistence id and each message. See {@link Wire}. */
     public String name() {
         return WireNames.nameOf(type);
     }
 
-    /** A new instance's behavior, without an id yet. */
+    /** Creates an instance of the entity and returns its behavior, which has no id yet. */
     EntityBehavior newBehavior() {
         E entity = factory.get();
         if (entity.getClass() != type) {

@@ -5,40 +5,72 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * An entity that remembers: its state is what its stored events make of the initial state. Handlers decide with
- * {@link #persist} what happened; {@link #apply} says what that means for the state.
+ * An entity that stores events and computes its state from them (event sourcing). A handler validates a request and
+ * records what happened with {@link #persist}, and {@link #apply} computes the next state from each event.
  *
- * <p>Events and state must be records, enums, sealed interfaces of such, or plain JDK values; both should be immutable.
+ * <pre>{@code
+ * public final class Counter extends EventSourcedEntity<Counter, Long, Counter.Added> {
+ *     public sealed interface Command<R> extends Request<Counter, R> permits Add, Get {}
+ *     public record Add(long by) implements Command<Long> {}
+ *     public record Get() implements Command<Long> {}
  *
- * @param <E> the class itself
- * @param <S> the state
- * @param <V> the events: a record, or a sealed interface of records
+ *     public record Added(long by) {}
+ *
+ *     public Counter() {
+ *         super(0L);
+ *         on(Add.class, add -> persist(new Added(add.by())).thenReply(count -> count));
+ *         on(Get.class, get -> reply(state()));
+ *     }
+ *
+ *     protected Long apply(Long count, Added event) {
+ *         return count + event.by();
+ *     }
+ * }
+ * }</pre>
+ *
+ * <p>On activation, Muster recovers the state from the latest {@linkplain SnapshotSettings snapshot} and the events
+ * after it. Events and states may consist of records, enums, sealed interfaces of these, and plain JDK values. Both
+ * should be immutable.
+ *
+ * @param <E> the subclass itself
+ * @param <S> the type of the state
+ * @param <V> the type of the events: a record, or a sealed interface of records
  */
 public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, S, V> extends Entity<E> {
 
-    /** With the state of an entity that has no events. */
+    /**
+     * Creates an entity with the given initial state.
+     *
+     * @param initialState the state before the first event, and after {@link #forget}
+     */
     @SuppressWarnings(
-            "unchecked") // the behavior applies only events that persist(V...) accepted or the protocol decoded as V
+            "unchecked") // The behavior applies only events that were passed to persist(V...) or decoded as V.
     protected EventSourcedEntity(S initialState) {
         behavior().initEventSourced(initialState, (state, event) -> apply((S) state, (V) event));
     }
 
     /**
-     * The state after all stored events.
+     * Returns the current state, which reflects all committed events.
      *
-     * @throws IllegalStateException in the constructor, where it is not known yet
+     * @throws IllegalStateException if called in the constructor, before the state has been recovered
      */
-    @SuppressWarnings("unchecked") // the behavior's state is only ever made by apply, or decoded as S
+    @SuppressWarnings("unchecked") // The state is always the initial state, a result of apply, or a value decoded as S.
     protected final S state() {
         return (S) behavior().state();
     }
 
     /**
-     * Writes events, all or none, in order, once the handler has returned what a method of the result gives: that says what the caller gets. Only what is
-     * returned is written, so all events go into one call.
+     * Prepares a write that appends events atomically and in order. The handler must finish it with
+     * {@link Persisted#thenReply} or {@link Persisted#thenDone} and return that effect. Only the returned effect is
+     * written, so pass all events to one call.
+     *
+     * <p>{@link #state} reflects the events once the write has committed. If the write fails, the caller gets
+     * {@link WriteFailed} and the entity restarts from its stored state.
+     *
+     * @param events the events to append; pass none to store only outbox messages or reminders
      */
     @SafeVarargs
-    @SuppressWarnings("varargs") // the array is only read
+    @SuppressWarnings("varargs") // The array is only read.
     protected final Persisted<S> persist(V... events) {
         behavior().sideEffects().markWriteStarted();
         List<Object> eventList = List.copyOf(Arrays.asList(events));
@@ -46,13 +78,20 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
     }
 
     /**
-     * Erases the entity, once the handler has returned what a method of the result gives: its events, its snapshots, and its place among
-     * {@linkplain Remember#ENTITIES remembered} entities. Its timers end. The id may be used again: the next request finds an entity in
-     * its initial state. When the erasure fails, the caller gets {@link WriteFailed}, and the entity goes on from what is stored.
+     * Prepares to erase the entity: its events, snapshots, reminders and stored replies, and its entry in the list of
+     * {@linkplain Remember#ENTITIES remembered entities}. The handler must finish it with {@link Persisted#thenReply}
+     * or {@link Persisted#thenDone} and return that effect.
      *
      * <pre>{@code
      * on(Close.class, close -> forget().thenDone());
      * }</pre>
+     *
+     * <p>The erasure waits until no outbox message from or to the entity is in flight. It cancels the entity's timers
+     * and drops the results of pending pipes. The id can be reused: the next request reaches a new entity in its
+     * initial state. The id itself stays in the store, so it should not contain personal data.
+     *
+     * <p>If the erasure fails, the caller gets {@link WriteFailed} and the entity restarts from its stored state.
+     * Erasing is idempotent, so the request can be sent again.
      */
     protected final Persisted<S> forget() {
         behavior().sideEffects().markWriteStarted();
@@ -60,8 +99,9 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
     }
 
     /**
-     * Reads events that were stored in an earlier form: {@code upcast} makes the present one of each. To be called in the constructor. The
-     * earlier form stays as a record with its old name and version; the present one has the next version.
+     * Registers a conversion from an older version of an event to a current event, which is applied whenever a stored
+     * event is read. Call this in the constructor. Keep the old version as a record with its old {@linkplain Wire wire
+     * name} and version, and give the current record the next version:
      *
      * <pre>{@code
      * @Wire(version = 2) public record Added(long by, String reason) {}
@@ -70,56 +110,80 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      * upcast(FirstAdded.class, old -> new Added(old.by(), "unknown"));
      * }</pre>
      *
-     * <p>Not needed for a component that is new and may be null, 0 or false in old events, nor for one that is gone.
+     * <p>You need no upcast to remove a component, or to add one that may be null, 0 or false in old events.
      *
-     * @param oldType a record that is no event of this entity any more
-     * @param upcast a function of its argument alone; if it returns null, {@code apply} gets null, and readers of events a gap
+     * @param oldType a record that is no longer one of this entity's events
+     * @param upcast a pure function; if it returns null, {@link #apply} receives null and event readers see a gap
+     * @throws IllegalStateException if {@code oldType} already has an upcast
      */
-    @SuppressWarnings("unchecked") // the decoder gives it only instances of the class it was declared for
+    @SuppressWarnings("unchecked") // The decoder passes only instances of oldType to the function.
     protected final <O> void upcast(Class<O> oldType, Function<? super O, ? extends V> upcast) {
         behavior().upcasts().addEventUpcast(oldType, event -> upcast.apply((O) event));
     }
 
     /**
-     * Reads states that were stored in an earlier form: {@code upcast} makes the present one of each. Works as {@link
-     * #upcast} does for events; a state that is a plain JDK value has version 1.
+     * Registers a conversion from an older version of the state, as stored in snapshots, to the current one. Call this
+     * in the constructor. It works like {@link #upcast} does for events. A state that is a plain JDK value has version
+     * 1.
+     *
+     * <p>You need this only if events have been {@linkplain SnapshotSettings#keptEvents() deleted}. Otherwise Muster
+     * can recompute a changed state from the events.
+     *
+     * @param oldType a type with the {@linkplain Wire version} and components that the stored state has
+     * @param upcast a pure function; if it returns null, the snapshot is not used
+     * @throws IllegalStateException if {@code oldType} already has an upcast
      */
-    @SuppressWarnings("unchecked") // the decoder gives it only instances of the class it was declared for
+    @SuppressWarnings("unchecked") // The decoder passes only instances of oldType to the function.
     protected final <O> void upcastState(Class<O> oldType, Function<? super O, ? extends S> upcast) {
         behavior().upcasts().addStateUpcast(oldType, state -> upcast.apply((O) state));
     }
 
     /**
-     * Stores events of a new form in an earlier one, for as long as members of the former release serve, which cannot read the new one: {@code
-     * downcast} makes the earlier event. To be called in the constructor, beside {@link #upcast} from that form. Without it, a request that stores such
-     * an event fails, and is repeated, until the rollout is over: each time the handler runs, and what it sends to others is sent. Its timers and pipes
-     * begin only when the event is stored.
+     * Registers a conversion that stores an event in an older version during a rolling release, for as long as nodes of
+     * the previous release cannot read the current one. Call this in the constructor, together with the matching
+     * {@link #upcast}.
      *
      * <pre>{@code
      * downcast(Added.class, FirstAdded.class, added -> new FirstAdded(added.by()));
      * }</pre>
      *
-     * @param downcast a function of its argument alone
+     * <p>Without a downcast, a request that would store such an event is retried until the rollout is over or the
+     * request times out. Its handler runs on every attempt, but its messages, timers and pipes take effect only when
+     * the event is stored.
+     *
+     * @param currentType the current version of the event
+     * @param oldType the version that the previous release reads
+     * @param downcast a pure function
+     * @throws IllegalStateException if {@code currentType} already has a downcast
      */
-    @SuppressWarnings("unchecked") // it gets only events of the class it was declared for
+    @SuppressWarnings("unchecked") // The function receives only events of currentType.
     protected final <N extends V, O> void downcast(
             Class<N> currentType, Class<O> oldType, Function<? super N, ? extends O> downcast) {
         behavior().upcasts().addDowncast(currentType, oldType, event -> downcast.apply((N) event));
     }
 
     /**
-     * Says that {@link #apply} makes other states of the same events than in earlier releases: with the next version, states are made anew of all
-     * events. To be called in the constructor. Not needed where the state has another form than before, as Muster sees that itself. Default 1.
+     * Declares the version of the logic in {@link #apply}. Raise it when a release computes a different state from the
+     * same events. Muster then ignores older snapshots and replays all events. Call this in the constructor.
      *
-     * @param version from 1
+     * <p>You need not raise it when the structure of the state changes, because Muster detects that itself.
+     *
+     * @param version 1 or higher; the default is 1
+     * @throws IllegalArgumentException if {@code version} is less than 1
      */
     protected final void applyVersion(int version) {
         behavior().upcasts().setApplyVersion(version);
     }
 
     /**
-     * The state that follows {@code state} after {@code event}. Must be a function of its arguments alone: it is called before
-     * the write, to see that it works, and again at each recovery.
+     * Computes the state that results from applying one event.
+     *
+     * <p>This must be a pure function of its arguments, because it runs more than once for each event: before the
+     * write, so that an event that cannot be applied is never stored, and again during recovery.
+     *
+     * @param state the state before the event
+     * @param event the event to apply
+     * @return the next state, never null
      */
     protected abstract S apply(S state, V event);
 }

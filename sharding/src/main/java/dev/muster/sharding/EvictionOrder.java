@@ -1,13 +1,20 @@
 package dev.muster.sharding;
 
-/** Which entities leave memory first when there are more of a type on a node than its capacity allows. */
+/**
+ * Determines which entities are passivated first when a node has more entities of a type in memory than its
+ * {@linkplain PassivationSettings#capacity() capacity} allows.
+ */
 public enum EvictionOrder {
-    /** Those whose last request is the longest ago. The right choice unless long scans touch many entities once. */
+    /**
+     * Evicts the entities whose last request is oldest (LRU). This is the default, and the right choice unless long
+     * scans touch many entities once.
+     */
     LEAST_RECENTLY_USED,
 
     /**
-     * Those with the fewest requests, older ones counting less and less: a request counts half after a quarter of
-     * {@link PassivationSettings#after()}. Keeps busy entities through a scan that touches many others once.
+     * Evicts the entities with the fewest recent requests (LFU), which keeps busy entities in memory during a scan that
+     * touches many others once. The weight of a request decays with a half-life of a quarter of
+     * {@link PassivationSettings#after()}.
      */
     LEAST_FREQUENTLY_USED
 }

@@ -1,15 +1,20 @@
 package dev.muster.sharding;
 
 /**
- * An entity that gets many messages.
+ * An entity with a high message rate, as reported by {@link Sharding#hot}.
  *
- * @param id of the entity
- * @param perSecond how many messages a second it gets at most, weighted towards the last minutes
- * @param uncertainty by how much {@code perSecond} may be too high, as rarer entities have shared the counter; what counts a
- *     sample of the messages adds the error of sampling, in both directions
+ * @param id the entity's id
+ * @param perSecond an upper estimate of the messages per second that it receives, weighted toward the last few minutes
+ * @param uncertainty the amount by which {@code perSecond} may be too high because less active entities shared its
+ *     counter. If messages are sampled, the sampling error comes on top, in both directions
  */
 public record HotEntity(String id, double perSecond, double uncertainty) {
-    /** Checks that the rates are finite and that the uncertainty is part of the rate. */
+    /**
+     * Validates the rates.
+     *
+     * @throws IllegalArgumentException if {@code perSecond} is negative or not finite, or {@code uncertainty} is not
+     *     between 0 and {@code perSecond}
+     */
     public HotEntity {
         if (!(perSecond >= 0 && perSecond < Double.POSITIVE_INFINITY)) {
             throw new IllegalArgumentException("perSecond must be finite and not negative, was " + perSecond);

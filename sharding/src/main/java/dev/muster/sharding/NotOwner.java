@@ -1,21 +1,24 @@
 package dev.muster.sharding;
 
 /**
- * The node that got the request cannot carry it out. No state changed, so it may be asked again, which goes to the new owner. Either
+ * Indicates that the node that received a request could not run it. The request had no effect, so it is always safe to
+ * retry, and a retry goes to the current owner. The possible causes are:
  *
  * <ul>
- *   <li>the node does not host the entity's shard any more, as the request was on its way while the shard moved;
- *   <li>or it may not act for the entity, as too few members hear the node;
- *   <li>or two releases of the application serve, and the owner's does not know the request or something in it, or what it leads to cannot be stored
- *       before all members can read it. {@link EntityRef#ask(Request)} has repeated the request until its time was up.
+ *   <li>The entity's shard was moving to another node.
+ *   <li>The node had no node lease, because too few members could reach it.
+ *   <li>The request was queued too long behind a full outbox or an erasure.
+ *   <li>During a rolling release, the owner did not support the request yet, or could not store its result until all
+ *       members can read it. In this case {@link EntityRef#ask(Request)} has already retried until its timeout expired.
  * </ul>
  *
- * <p>The last has no type of its own, as what a program does about it is the same, and programs that list all types of failures go on working.
+ * <p>These causes share one exception type because callers react to them in the same way, and because a new subclass
+ * would break exhaustive switches over {@link EntityException}.
  */
 public final class NotOwner extends EntityException {
     private static final long serialVersionUID = 1L;
 
-    /** With a sentence for whoever reads the log. */
+    /** Creates an exception with the given detail message. */
     public NotOwner(String message) {
         super(message);
     }

@@ -6,10 +6,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of one request to an {@link EntityKit}. One that the entity answers later has its reply once that has happened, or fails with {@link
- * AskTimeout} when virtual time has come to the timeout of an ask.
+ * The result of one request in an {@link EntityKit}: its reply or rejection, and the events that it wrote.
  *
- * @param <R> the reply
+ * <p>If the handler {@linkplain Entity#replyLater deferred its reply}, the outcome completes when another handler
+ * replies, or fails with {@link AskTimeout} when virtual time reaches the ask timeout.
+ *
+ * @param <R> the reply type
  */
 public final class Outcome<R> {
     private final List<Object> events = new ArrayList<>();
@@ -23,8 +25,10 @@ public final class Outcome<R> {
         events.addAll(written);
     }
 
-    /** Takes the first answer; one that comes after the timeout is late. */
-    @SuppressWarnings("unchecked") // it is what the request declares
+    /**
+     * Records the reply or failure. Only the first call counts, so a reply that arrives after the timeout is ignored.
+     */
+    @SuppressWarnings("unchecked") // The value has the reply type that the request declares.
     void complete(@Nullable Object value, @Nullable EntityException error) {
         if (isAnswered) {
             return;
@@ -34,17 +38,20 @@ public final class Outcome<R> {
         failure = error;
     }
 
-    /** Whether the entity has answered. */
+    /**
+     * Returns whether the request has completed with a reply, a rejection or a timeout. This is false only while a
+     * deferred reply is pending.
+     */
     public boolean isAnswered() {
         return isAnswered;
     }
 
     /**
-     * The reply; null for a request that is only acknowledged.
+     * Returns the reply, or null if the reply type is {@code Void}.
      *
-     * @throws RequestRejected when the entity refused the request
-     * @throws AskTimeout when it was to answer later, and has not in time
-     * @throws IllegalStateException when the entity has not answered yet
+     * @throws RequestRejected if the entity rejected the request
+     * @throws AskTimeout if the entity deferred its reply and the ask has timed out
+     * @throws IllegalStateException if a deferred reply is still pending
      */
     public @Nullable R reply() {
         if (!isAnswered) {
@@ -57,7 +64,7 @@ public final class Outcome<R> {
         return reply;
     }
 
-    /** What came of it, for the message of a failed assertion. */
+    /** Returns a description of the reply or failure, for use in assertion messages. */
     @Override
     public String toString() {
         if (!isAnswered) {
@@ -66,12 +73,12 @@ public final class Outcome<R> {
         return failure == null ? "replied [" + reply + "]" : "failed: " + failure;
     }
 
-    /** The events that were written, in order. */
+    /** Returns the events that the request's handler wrote, in order. */
     public List<Object> events() {
         return List.copyOf(events);
     }
 
-    /** The entity's reason, when it refused the request. */
+    /** Returns the reason if the entity rejected the request, and otherwise empty. */
     public Optional<String> rejection() {
         return failure instanceof RequestRejected ? Optional.ofNullable(failure.getMessage()) : Optional.empty();
     }

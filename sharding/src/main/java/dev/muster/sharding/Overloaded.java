@@ -1,14 +1,17 @@
 package dev.muster.sharding;
 
 /**
- * More waits than may: for the entity while it comes into memory or writes, for a shard whose owner is not known, on the way
- * to another node, or among the entity's own pipes. This request was refused at once: nothing was done, and no state changed.
- * Ask again later, and more slowly.
+ * Indicates that a request was rejected because a queue was full. The request had no effect. Treat this as
+ * back-pressure: retry later and at a lower rate.
+ *
+ * <p>The limit may be on the requests queued at the entity, on its pending pipes, on the deferred replies in one
+ * {@link Waiting}, on the messages buffered for shards without a known owner, or on the messages queued for another
+ * node.
  */
 public final class Overloaded extends EntityException {
     private static final long serialVersionUID = 1L;
 
-    /** With a sentence for whoever reads the log. */
+    /** Creates an exception with the given detail message. */
     public Overloaded(String message) {
         super(message);
     }

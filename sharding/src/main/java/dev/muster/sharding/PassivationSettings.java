@@ -3,23 +3,34 @@ package dev.muster.sharding;
 import java.time.Duration;
 
 /**
- * When entities of one type leave memory; their stored state stays, and the next request brings them back. Without effect with
- * {@link Remember#ENTITIES}: those stay.
+ * Controls when the entities of one type are passivated, which removes them from memory. Their stored state remains,
+ * and the next request reactivates them. These settings have no effect with {@link Remember#ENTITIES}, whose entities
+ * stay in memory.
  *
- * @param after how long an entity may go without a request before it leaves memory. It stays while it has a {@linkplain Timers timer}. From
- *     10 ms to a day. Default 2 min; longer saves recoveries, shorter saves memory.
- * @param capacity how many entities of the type one node keeps in memory; beyond it some leave before they are idle, and their timers
- *     end. The bound is soft: entities that are coming or leaving are not pushed out. From 1 to 10 000 000. Default 100 000; choose it by
- *     the memory that the states of so many take.
- * @param order which ones leave first when there are more than {@code capacity}. Default {@link EvictionOrder#LEAST_RECENTLY_USED}.
+ * @param after how long an entity may be idle before it is passivated. An entity with a running {@linkplain Timers
+ *     timer} or a pending pipe is not idle. From 10 ms to 1 day; the default is 2 minutes. A longer time saves
+ *     recoveries, and a shorter one saves memory
+ * @param capacity how many entities of the type each node keeps in memory. Beyond it, entities are evicted before they
+ *     are idle, which cancels their timers. The limit is soft, because entities that are starting or stopping are not
+ *     evicted. From 1 to 10,000,000; the default is 100,000. Choose it by the memory that their states take
+ * @param order which entities are evicted first when {@code capacity} is exceeded; the default is
+ *     {@link EvictionOrder#LEAST_RECENTLY_USED}
  */
 public record PassivationSettings(Duration after, int capacity, EvictionOrder order) {
+    /**
+     * Validates the settings.
+     *
+     * @throws IllegalArgumentException if a value is out of range
+     */
     public PassivationSettings {
         EntitySettings.requireBetween("passivation.after", after, Duration.ofMillis(10), Duration.ofDays(1));
         EntitySettings.requireBetween("passivation.capacity", capacity, 1, 10_000_000);
     }
 
-    /** The defaults. */
+    /**
+     * Returns the default settings: passivation after 2 idle minutes, and a capacity of 100,000 entities with the least
+     * recently used evicted first.
+     */
     public static PassivationSettings defaults() {
         return new PassivationSettings(Duration.ofMinutes(2), 100_000, EvictionOrder.LEAST_RECENTLY_USED);
     }

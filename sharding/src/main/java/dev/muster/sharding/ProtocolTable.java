@@ -17,7 +17,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Everything that may travel between entities or be stored by them, by stable wire names: the allow-list. Immutable. */
+/**
+ * The serialization allow-list of a set of entity types: every request, reply, event and state that they may send or
+ * store, under its stable {@linkplain Wire wire name}. A node decodes only the types in its table.
+ *
+ * <p>Applications use this class in a test that checks whether a new release is compatible with the previous one; see
+ * {@link #requireRollout}. Instances are immutable.
+ */
 public final class ProtocolTable {
     private static final int HASH_BYTES = 8;
 
@@ -33,10 +39,11 @@ public final class ProtocolTable {
     }
 
     /**
-     * The table of these entity types. Makes an instance of each.
+     * Builds the table of the given entity types. This calls each type's factory to find out which handlers it
+     * registers.
      *
-     * @throws IllegalArgumentException when a request has no handler, a name is taken twice, or a type cannot be serialized;
-     *     the message says what to change
+     * @throws IllegalArgumentException if a request has no handler, a wire name is used twice, a type cannot be
+     *     serialized, or a constructor throws; the message describes what to change
      */
     public static ProtocolTable of(List<EntityType<?>> types) {
         Map<String, TypeProtocol> byName = new LinkedHashMap<>();
@@ -52,7 +59,9 @@ public final class ProtocolTable {
         return new ProtocolTable(byName);
     }
 
-    /** A hash over {@link #entries()}, 16 hexadecimal digits: nodes with the same hash understand each other. */
+    /**
+     * Returns a hash of {@link #entries()} as 16 hexadecimal digits. Nodes with the same hash have the same protocol.
+     */
     public String hash() {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
@@ -63,22 +72,28 @@ public final class ProtocolTable {
         }
     }
 
-    /** One line per type on the wire, sorted, for people and diffs. */
+    /**
+     * Returns a sorted, human-readable description of the protocol with one line for each serialized type, suitable for
+     * diffs.
+     */
     public List<String> entries() {
         return entries;
     }
 
     /**
-     * Fails if a cluster cannot be brought from the release in {@code file} to this one, node by node. For a test of an application, which keeps the
-     * file beside its sources:
+     * Asserts that a cluster can be upgraded node by node from the release described in {@code file} to this one. Call
+     * it in a test, and keep the file under version control:
      *
      * <pre>{@code
      * ProtocolTable.of(List.of(EntityType.of(Cart.class, Cart::new))).requireRollout(Path.of("protocol.txt"));
      * }</pre>
      *
-     * <p>Writes the file if there is none. Delete it when a release has been rolled out, so that the next one is compared with that.
+     * <p>If the file does not exist, this method writes the current protocol to it. Delete the file after you have
+     * rolled out a release, so that the next release is compared with that one.
      *
-     * @throws AssertionError with a sentence for each obstacle, and what to write in Java
+     * @param file the protocol of the previous release
+     * @throws AssertionError if the releases are incompatible; the message lists each problem and how to fix it
+     * @throws UncheckedIOException if the file cannot be read or written
      */
     public void requireRollout(Path file) {
         List<String> baseline = readOrCreateBaseline(file);
@@ -88,10 +103,13 @@ public final class ProtocolTable {
     }
 
     /**
-     * Fails if the release in {@code file} could not read what this one stores once all members are of it, so that a rollout could not be undone any
-     * more. While members of both serve, it always can. Works as {@link #requireRollout} does.
+     * Asserts that the release described in {@code file} can read everything that this release stores once the rollout
+     * is complete, so that a rollback remains possible. While nodes of both releases are running, a rollback is always
+     * possible. The file is used as in {@link #requireRollout}.
      *
-     * @throws AssertionError with a sentence for each obstacle
+     * @param file the protocol of the previous release
+     * @throws AssertionError if a rollback would be impossible; the message lists each problem
+     * @throws UncheckedIOException if the file cannot be read or written
      */
     public void requireRollback(Path file) {
         List<String> baseline = readOrCreateBaseline(file);
@@ -130,7 +148,7 @@ public final class ProtocolTable {
                 .toList();
     }
 
-    /** The part of one entity type. */
+    /** Returns the protocol of the entity type with the given wire name. */
     TypeProtocol protocolOf(String name) {
         TypeProtocol protocol = types.get(name);
         if (protocol == null) {
@@ -148,7 +166,7 @@ public final class ProtocolTable {
     private static EntityBehavior instantiate(EntityType<?> type) {
         try {
             return type.newBehavior();
-        } catch (Exception failure) { // Kotlin code throws checked exceptions undeclared
+        } catch (Exception failure) { // Kotlin code can throw checked exceptions without declaring them.
             throw new IllegalArgumentException(
                     "the constructor of " + type.type().getSimpleName() + " failed: " + failure.getMessage(), failure);
         }

@@ -1,14 +1,23 @@
 package dev.muster.sharding;
 
-/** What the cluster remembers of the entities of a type when their shard moves or their node dies. */
+/**
+ * Determines whether the entities of a type are reactivated automatically after their shard has moved or their node has
+ * failed. Set it with {@link EntitySettings#withRemember}.
+ */
 public enum Remember {
-    /** Nothing: an entity comes into memory with its next request. */
+    /**
+     * An entity is activated only when a request arrives or stored work, such as a reminder, is due. This is the
+     * default.
+     */
     NOTHING,
 
     /**
-     * Which entities are in memory: they are started again wherever their shard goes, without a request. For entities that act on
-     * their own, by timers. None leaves memory by idleness or to make room, so all that were ever used must fit the nodes that are left
-     * after a failure. Each time an entity comes is a write, and it acts only when its coming is written.
+     * The cluster records which entities are active and reactivates them, without a request, wherever their shard
+     * moves. Use this for entities that are driven by timers.
+     *
+     * <p>Remembered entities are never passivated as idle or evicted, so all that have been used and not erased must
+     * fit into the memory of the nodes that remain after a failure. Each activation costs a write, and the entity
+     * starts working only after that write has committed.
      */
     ENTITIES
 }

@@ -1,20 +1,22 @@
 package dev.muster.sharding;
 
 /**
- * A message that entities of type {@code E} accept and answer with an {@code R}.
+ * A message that entities of type {@code E} accept and reply to with an {@code R}. The compiler uses the two type
+ * parameters to check the receiver and the reply of every request.
  *
- * <p>Write requests as records that implement a sealed interface nested in the entity class:
+ * <p>Declare requests as records that implement a sealed interface nested in the entity class:
  *
  * <pre>{@code
  * public sealed interface Command<R> extends Request<Counter, R> permits Add, Get {}
  * public record Add(long by) implements Command<Long> {}
+ * public record Get() implements Command<Long> {}
  * }</pre>
  *
- * <p>The records are the protocol: each is sent under its wire name (see {@link Wire}), and nothing else is accepted. Use
- * {@code Void} as {@code R} for a request that is only acknowledged.
+ * <p>These records form the entity's protocol. Each is sent under its {@linkplain Wire wire name}, and the entity
+ * accepts no other types. An encoded request or reply is limited to 16 MiB ({@code muster.largest-message}).
  *
  * @param <E> the entity class
- * @param <R> the reply
+ * @param <R> the reply type, or {@code Void} for a request that is only acknowledged
  */
-@SuppressWarnings("unused") // the parameters are phantoms: they tie a request to its entity and to its reply
+@SuppressWarnings("unused") // These are phantom type parameters, which tie a request to its entity and its reply type.
 public interface Request<E extends Entity<E>, R> {}

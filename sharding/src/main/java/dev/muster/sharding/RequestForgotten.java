@@ -1,13 +1,14 @@
 package dev.muster.sharding;
 
 /**
- * A request with a key was first tried so long ago that the entity may have forgotten its answer. It did not run now; whether it ran before is not
- * known any more.
+ * Indicates that a request's {@linkplain EntityRef#once(String, java.time.Instant) idempotency key} is older than the
+ * replies that the entity still keeps, so Muster cannot determine whether the request has already run. It did not run
+ * this time. Do not retry it; check the entity's state instead.
  */
 public final class RequestForgotten extends EntityException {
     private static final long serialVersionUID = 1L;
 
-    /** With a sentence for whoever reads the log. */
+    /** Creates an exception with the given detail message. */
     public RequestForgotten(String message) {
         super(message);
     }

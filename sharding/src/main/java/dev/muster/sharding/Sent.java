@@ -5,15 +5,25 @@ import dev.muster.sharding.testkit.KitMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that an entity in an {@link EntityKit} sent to another one, which is not there: the test answers in its place. An ask
- * that is not answered fails with {@link AskTimeout} when virtual time has come to its timeout.
+ * A request that the entity in an {@link EntityKit} has sent to another entity. The kit does not run the receiver, so
+ * the test responds on its behalf:
+ *
+ * <pre>{@code
+ * Sent credit = kit.sent().get(0);
+ * assertThat(credit.request()).isEqualTo(new Shop.Credit(500));
+ * credit.fail(new RequestRejected("the shop is closed")); // or credit.reply(value)
+ * }</pre>
+ *
+ * <p>The entity processes the response during the next call to {@link EntityKit#ask}, {@link EntityKit#advance} or
+ * {@link EntityKit#sent}. An ask without a response fails with {@link AskTimeout} when virtual time reaches its
+ * timeout. An outbox message has no timeout.
  */
 public final class Sent {
-    /** What became of a request. */
+    /** Whether the sender of a request expects a reply. */
     public enum Kind {
-        /** Sent and forgotten. */
+        /** A one-way request, to which the test cannot respond. */
         TELL,
-        /** Sent for a reply. */
+        /** An ask or an outbox message, which expects a reply. */
         ASK
     }
 
@@ -23,31 +33,33 @@ public final class Sent {
         this.message = message;
     }
 
-    /** The class of the entity it was sent to. */
+    /** Returns the receiver's entity class. */
     public Class<?> type() {
         return message.type();
     }
 
-    /** The id of the entity it was sent to. */
+    /** Returns the receiver's entity id. */
     public String id() {
         return message.id();
     }
 
-    /** The request, as it would arrive. */
+    /** Returns the request as the receiver would get it, after encoding and decoding. */
     public Object request() {
         return message.request();
     }
 
-    /** Whether a reply is expected. */
+    /** Returns whether the sender expects a reply. */
     public Kind kind() {
         return message.kind();
     }
 
     /**
-     * Answers with a value, null for a request that is only acknowledged. What the entity piped is handled with the next call of the kit.
+     * Replies on behalf of the receiver. The entity processes the reply during the next call to {@link EntityKit#ask},
+     * {@link EntityKit#advance} or {@link EntityKit#sent}.
      *
-     * @throws IllegalStateException when it was told, answered, or is too late
-     * @throws UnserializableMessage when the value is not what the request declares, or cannot be encoded
+     * @param value the reply, or null if the reply type is {@code Void}
+     * @throws IllegalStateException if the request was a tell, already has a response, or has timed out
+     * @throws UnserializableMessage if the value does not have the request's reply type, or cannot be encoded
      */
     public void reply(@Nullable Object value) {
         requireAwaitingReply();
@@ -55,15 +67,18 @@ public final class Sent {
     }
 
     /**
-     * Fails the request, as the other entity or the cluster would.
+     * Fails the request, as the receiver or the cluster would. An outbox message that fails with anything but
+     * {@link RequestRejected} is resent after a backoff.
      *
-     * @throws IllegalStateException when it was told, answered, or is too late
+     * @param failure for example a {@link RequestRejected}, to simulate a rejection by the receiver
+     * @throws IllegalStateException if the request was a tell, already has a response, or has timed out
      */
     public void fail(EntityException failure) {
         requireAwaitingReply();
         message.replyFuture().completeExceptionally(failure);
     }
 
+    /** Returns the kind, the receiver and the request, for use in assertion messages. */
     @Override
     public String toString() {
         return kind() + " " + type().getSimpleName() + " [" + id() + "] " + request();

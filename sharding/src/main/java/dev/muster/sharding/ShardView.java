@@ -6,16 +6,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard of an entity type, as one node sees it.
+ * The status of one shard of an entity type from the perspective of one node, as reported by {@link Sharding#shards}.
  *
- * @param number of the shard
- * @param owner the node that messages from here go to; null while it is not known, as nothing was sent or the shard moves
- * @param epoch the number of the present ownership epoch, when this node hosts the shard; otherwise 0
- * @param entities how many of its entities are in this node's memory
- * @param perSecond how many messages a second its entities get here, an estimate from samples of the last minutes
- * @param held how many messages wait here for its owner to be known
- * @param handingOff for how long this node has been handing it off; null when it is not
- * @param awaited the nodes, in order, whose messages for it may still be on their way, so that the hand-off waits for them
+ * @param number the shard's number
+ * @param owner the node to which this node routes the shard's messages; null if the owner is unknown, because nothing
+ *     has been sent to the shard yet or it is moving
+ * @param epoch the number of the current ownership epoch if this node hosts the shard, and otherwise 0
+ * @param entities how many of the shard's entities are in memory on this node
+ * @param perSecond the messages per second that its entities receive on this node, estimated from samples of the last
+ *     few minutes
+ * @param held how many messages this node is buffering until the owner is known
+ * @param handingOff how long this node has been handing the shard off to another node, or null if no hand-off is in
+ *     progress
+ * @param awaited the nodes that the hand-off is waiting for because their messages to the shard may still be in flight,
+ *     in sorted order
  */
 public record ShardView(
         int number,
@@ -26,7 +30,7 @@ public record ShardView(
         int held,
         @Nullable Duration handingOff,
         List<NodeId> awaited) {
-    /** Copies the list. */
+    /** Creates a view with an immutable copy of {@code awaited}. */
     public ShardView {
         awaited = List.copyOf(awaited);
     }

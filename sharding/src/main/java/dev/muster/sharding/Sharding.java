@@ -28,7 +28,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The entities of one node: starts their hosting and hands out references. Thread safe. */
+/**
+ * Hosts the entities of one node, creates references to entities anywhere in the cluster, and reports their status.
+ *
+ * <p>Most applications do not use this class directly, because {@code Node} in {@code dev.muster.runtime} starts it and
+ * offers the same operations. Thread safe.
+ */
 public final class Sharding implements AutoCloseable {
 
     private final ProtocolTable protocol;
@@ -37,7 +42,10 @@ public final class Sharding implements AutoCloseable {
     private final ShardingNode node;
     private final StuckWorkflows stuckWorkflows;
 
-    /** What entities find around them on a node. */
+    /**
+     * Provides the entities on a node with references to other entities, the system clock and the stuck-workflow
+     * registry.
+     */
     private record NodeReferences(Map<Class<?>, EntityRegion> regions, StuckWorkflows stuckWorkflows)
             implements EntityEnvironment {
         @Override
@@ -66,9 +74,13 @@ public final class Sharding implements AutoCloseable {
     }
 
     /**
-     * Starts hosting on this node; once per actor system, which needs Pekko's cluster provider and a journal.
+     * Starts hosting the given entity types on this node. Call it once for each actor system. It returns without
+     * waiting for the node to join a cluster; see {@link #isReady}.
      *
-     * @throws IllegalArgumentException when the types do not make a {@link ProtocolTable}
+     * @param system an actor system that is configured with Pekko's cluster provider and a journal
+     * @param types the entity types that this node hosts
+     * @param settings the number of shards and the pace of rebalancing
+     * @throws IllegalArgumentException if the types do not form a valid {@link ProtocolTable}
      */
     public static Sharding start(ActorSystem<?> system, List<EntityType<?>> types, ShardingSettings settings) {
         ProtocolTable protocol = ProtocolTable.of(types);
@@ -95,26 +107,31 @@ public final class Sharding implements AutoCloseable {
         }
         node.coordinateUnhostedTypes(settings);
         if (!types.isEmpty()) {
-            system.executionContext().execute(WireCodec::warmUp); // while the node joins
+            // Warms up the codec in the background while the node joins the cluster.
+            system.executionContext().execute(WireCodec::warmUp);
         }
         return new Sharding(protocol, regions, node, stuck);
     }
 
     /**
-     * A reference to one entity.
+     * Returns a reference to an entity. This sends nothing and does not activate the entity.
      *
      * @param id from 1 byte to 1 KiB of UTF-8
-     * @throws IllegalArgumentException when the type was not given at the start, or the id is empty, too long, or not Unicode
+     * @throws IllegalArgumentException if the type is not registered with this node, or the id is empty, too long or
+     *     not valid Unicode
      */
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
         return ShardedRef.forExternalCaller(requireRegion(regions, type), requireValidId(id));
     }
 
     /**
-     * The node that hosts an entity's shard, without starting the entity; none when no node does yet. If this node does not know
-     * it, it asks the cluster, for at most three seconds; then the stage fails.
+     * Finds the node that owns an entity's shard, without activating the entity. If the owner is not known locally,
+     * this node queries the cluster.
      *
-     * @throws IllegalArgumentException as {@link #entity} does
+     * @return a stage with the owner, or empty if the shard has no owner yet; it fails if the query takes more than
+     *     three seconds
+     * @throws IllegalArgumentException if the type is not registered with this node, or the id is empty, too long or
+     *     not valid Unicode
      */
     public CompletionStage<Optional<NodeId>> where(Class<?> type, String id) {
         return requireRegion(regions, type)
@@ -122,12 +139,15 @@ public final class Sharding implements AutoCloseable {
                 .thenApply(address -> address.flatMap(node::memberAt));
     }
 
-    /** Whether requests from this node find entities: it has joined a cluster whose nodes know it. Once true, it stays so. */
+    /**
+     * Returns whether this node can route requests: it has joined a cluster and registered with the shard coordinator
+     * of each entity type. Once true, the result stays true.
+     */
     public boolean isReady() {
         return regions.values().stream().allMatch(EntityRegion::isRegistered);
     }
 
-    /** How many shards of each entity type this node hosts now, by the type's name. */
+    /** Returns how many shards this node currently hosts, keyed by entity type name. */
     public SortedMap<String, Integer> localShards() {
         SortedMap<String, Integer> counts = new TreeMap<>();
         regions.values()
@@ -135,7 +155,7 @@ public final class Sharding implements AutoCloseable {
         return counts;
     }
 
-    /** What this node has counted since it started. */
+    /** Returns a snapshot of this node's entity counters. */
     public ShardingCounters counters() {
         return new ShardingCounters(
                 counters.activeEntities.sum(),
@@ -161,41 +181,45 @@ public final class Sharding implements AutoCloseable {
     }
 
     /**
-     * The entities of a type that get the most messages on this node, hottest first, at most 128: an estimate from one message in
-     * sixteen, in which those of the last minutes weigh most.
+     * Returns the entities of a type that receive the most messages on this node, busiest first and at most 128. The
+     * rates are estimated from a sample of one message in 16, weighted toward the last few minutes.
      *
-     * @throws IllegalArgumentException when the type was not given at the start
+     * @throws IllegalArgumentException if the type is not registered with this node
      */
     public List<HotEntity> hot(Class<?> type) {
         return requireRegion(regions, type).hotEntities();
     }
 
     /**
-     * The entities of a type on this node whose {@linkplain Persisted#thenSend stored messages} wait for their answers, first the one that has waited
-     * longest, at most 128.
+     * Returns the entities of a type on this node that have unanswered {@linkplain Persisted#thenSend outbox messages},
+     * longest wait first and at most 128.
      *
-     * @throws IllegalArgumentException when the type was not given at the start
+     * @throws IllegalArgumentException if the type is not registered with this node
      */
     public List<UnansweredMessages> unanswered(Class<?> type) {
         return requireRegion(regions, type).unansweredMessages();
     }
 
-    /** How many such messages there are on this node. */
+    /**
+     * Returns the total number of unanswered {@linkplain Persisted#thenSend outbox messages} of the entities on this
+     * node.
+     */
     public long unansweredMessages() {
         return counters.unansweredMessages.sum();
     }
 
     /**
-     * The workflows of a type that are stuck and have tried on this node last, by their ids; at most 1000 of all types. After a start the list is whole
-     * when each has tried again, which takes up to an hour.
+     * Returns the {@linkplain WorkflowStatus.Phase#STUCK stuck} workflows of a type whose last attempt ran on this
+     * node, keyed by id. A node lists at most 1000 workflows of all types together. After a node starts, the list is
+     * complete only when each stuck workflow has retried, which takes up to an hour.
      *
-     * @throws IllegalArgumentException when the type was not given at the start
+     * @throws IllegalArgumentException if the type is not registered with this node
      */
     public SortedMap<String, WorkflowStatus> stuck(Class<? extends Workflow<?, ?>> type) {
         return stuckWorkflows.findByType(storedName(type), Instant.now());
     }
 
-    /** How many workflows of each type are stuck on this node, by the type's name: see {@link #stuck}. */
+    /** Returns the number of stuck workflows on this node, keyed by workflow type name. See {@link #stuck}. */
     public SortedMap<String, Integer> stuckWorkflows() {
         SortedMap<String, Integer> counts = new TreeMap<>();
         regions.forEach((type, region) -> {
@@ -208,44 +232,54 @@ public final class Sharding implements AutoCloseable {
     }
 
     /**
-     * The shards of a type as this node sees them, by number.
+     * Returns this node's view of the shards of a type, ordered by shard number.
      *
-     * @throws IllegalArgumentException when the type was not given at the start
+     * @throws IllegalArgumentException if the type is not registered with this node
      */
     public List<ShardView> shards(Class<?> type) {
         return requireRegion(regions, type).shardViews();
     }
 
     /**
-     * The name of a type in the store: persistence ids of its entities begin with it and {@code |}.
+     * Returns the name under which a type is stored. The persistence id of each of its entities begins with this name,
+     * followed by {@code |}.
      *
-     * @throws IllegalArgumentException when the type was not given at the start
+     * @throws IllegalArgumentException if the type is not registered with this node
      */
     public String storedName(Class<?> type) {
         return requireRegion(regions, type).typeContext().protocol().name();
     }
 
     /**
-     * The event in what a journal has stored for an entity of a type, in its present form.
+     * Decodes an event that was read directly from the journal, and applies any {@linkplain EventSourcedEntity#upcast
+     * upcast}.
      *
-     * @throws IllegalArgumentException when the type was not given at the start
-     * @throws UnserializableMessage when it is no event of that type
+     * @param type the class of the entity that stored the event
+     * @param stored a journal payload for which {@link #isStoredEvent} returns true
+     * @throws IllegalArgumentException if the type is not registered with this node
+     * @throws UnserializableMessage if the payload is not an event of that type
      */
     public Object storedEvent(Class<?> type, Object stored) {
         return requireRegion(regions, type).typeContext().createStorage().decodeEvent(stored);
     }
 
-    /** Whether what a journal has stored for an entity is an event, and not what the entity has to remember beside its events. */
+    /**
+     * Returns whether a journal payload is one of the entity's events. The journal also contains internal entries for
+     * stored replies, outbox messages and reminders, which event readers should skip.
+     */
     public boolean isStoredEvent(Object stored) {
         return !(stored instanceof StoredDeliveryState);
     }
 
-    /** What this node understands; equal on all nodes of a cluster. */
+    /**
+     * Returns the protocol of the entity types on this node. It is the same on all nodes that run the same release and
+     * host the same types.
+     */
     public ProtocolTable protocol() {
         return protocol;
     }
 
-    /** Does nothing yet: the entities stop with the actor system, through its coordinated shutdown. */
+    /** Does nothing. The entities stop during the coordinated shutdown of the actor system. */
     @Override
     public void close() {}
 

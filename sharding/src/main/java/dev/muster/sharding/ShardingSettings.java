@@ -1,15 +1,22 @@
 package dev.muster.sharding;
 
 /**
- * How entities are spread over the cluster; the same on every node.
+ * Controls how entities are distributed over the cluster. Use the same settings on every node. A {@code Node} reads
+ * them from the configuration keys given below.
  *
- * @param shards how many shards each entity type has, fixed for the cluster's life. From 1 to 4096. Default 256: few
- *     enough to allocate in seconds. With ten or more for each node the fullest node has at most 1.10 times the mean; with
- *     fewer, at most one shard above it.
- * @param movesAtOnce how many shards of a type may be on the move to another node at the same time when members come and go.
- *     From 1 to 4096. Default 20; more settles sooner, fewer leaves more entities undisturbed meanwhile.
+ * @param shards the number of shards of each entity type ({@code muster.shards}), fixed for the life of the cluster.
+ *     From 1 to 4096; the default is 256, which is few enough to allocate in seconds. With ten or more shards per node,
+ *     the fullest node has at most 1.10 times the mean; with fewer, it has at most one shard above the mean
+ * @param movesAtOnce how many shards of a type may move between nodes at the same time during rebalancing
+ *     ({@code muster.moves-at-once}). From 1 to 4096; the default is 20. A higher value rebalances sooner, and a lower
+ *     one disturbs fewer entities at a time
  */
 public record ShardingSettings(int shards, int movesAtOnce) {
+    /**
+     * Validates the settings.
+     *
+     * @throws IllegalArgumentException if a value is out of range
+     */
     public ShardingSettings {
         if (shards < 1 || shards > 4096) {
             throw new IllegalArgumentException("shards must be from 1 to 4096, was " + shards);
@@ -19,22 +26,30 @@ public record ShardingSettings(int shards, int movesAtOnce) {
         }
     }
 
-    /** With this number of shards, and the default for the rest. */
+    /** Creates settings with the given number of shards and the default of 20 concurrent shard moves. */
     public ShardingSettings(int shards) {
         this(shards, 20);
     }
 
-    /** The defaults. */
+    /** Returns the default settings: 256 shards and 20 concurrent shard moves. */
     public static ShardingSettings defaults() {
         return new ShardingSettings(256);
     }
 
-    /** These settings with another number of shards. */
+    /**
+     * Returns a copy with another number of shards for each entity type.
+     *
+     * @param shardCount from 1 to 4096; the default is 256
+     */
     public ShardingSettings withShards(int shardCount) {
         return new ShardingSettings(shardCount, movesAtOnce);
     }
 
-    /** These settings with another number of moves at once. */
+    /**
+     * Returns a copy with another limit on concurrent shard moves for each entity type.
+     *
+     * @param maxMoves from 1 to 4096; the default is 20
+     */
     public ShardingSettings withMovesAtOnce(int maxMoves) {
         return new ShardingSettings(shards, maxMoves);
     }

@@ -1,15 +1,21 @@
 package dev.muster.sharding;
 
 /**
- * When event-sourced entities store their whole state, and which events stay then. Both numbers count only the entity's
- * own events, not its stored replies, messages or reminders.
+ * Controls when event-sourced entities store a snapshot of their state, and how many events they retain. Both numbers
+ * count only the entity's own events, not its stored replies, outbox messages or reminders.
  *
- * @param every after how many events the state is stored, so that recovery need not replay more than that. From 1 to 1 000 000.
- *     Default 100.
- * @param keptEvents how many of the events that a stored state contains stay at least, and about a tenth more; older ones are deleted,
- *     which who reads events and has not come so far sees as a gap. From 0 to {@link Long#MAX_VALUE}, which is the default and keeps all.
+ * @param every the number of events between snapshots, which limits how many events a recovery has to replay. From 1 to
+ *     1,000,000; the default is 100
+ * @param keptEvents how many of the events covered by a snapshot are retained at least; about a tenth more may remain.
+ *     Older events are deleted, and a consumer that has not read them yet sees a gap. From 0 to {@link Long#MAX_VALUE},
+ *     which is the default and retains all events
  */
 public record SnapshotSettings(int every, long keptEvents) {
+    /**
+     * Validates the settings.
+     *
+     * @throws IllegalArgumentException if a value is out of range
+     */
     public SnapshotSettings {
         EntitySettings.requireBetween("snapshots.every", every, 1, 1_000_000);
         if (keptEvents < 0) {
@@ -17,7 +23,7 @@ public record SnapshotSettings(int every, long keptEvents) {
         }
     }
 
-    /** The defaults. */
+    /** Returns the default settings: a snapshot every 100 events, with all events retained. */
     public static SnapshotSettings defaults() {
         return new SnapshotSettings(100, Long.MAX_VALUE);
     }

@@ -3,28 +3,45 @@ package dev.muster.sharding;
 import java.time.Duration;
 
 /**
- * The timers of one entity. Each has a key; starting one under a key in use replaces it.
+ * The in-memory timers of one entity, obtained from {@link Entity#timers}. A timer sends the entity a request once or
+ * repeatedly. Each timer has a key, and starting a timer replaces any other with the same key.
  *
- * <p>While an entity has a timer it does not leave memory as idle, so cancel one that repeats when it is not needed any more. Timers live in memory:
- * they end when the entity moves, restarts after a failure, or has to make room because there are more entities than {@link
- * PassivationSettings#capacity()}. So start lasting ones in {@link Entity#onActivate}.
+ * <pre>{@code
+ * timers().after("expiry", Duration.ofMinutes(10), new Expire());
+ * }</pre>
  *
- * <p>Only to be used from the entity's own handlers; starts and cancels of a handler that throws are dropped. However long the entity is busy, as
- * with a write, at most one request of each timer waits.
+ * <p>Timers are not stored. They are lost when the entity moves, restarts after a failure, or is evicted because the
+ * node exceeds its {@linkplain PassivationSettings#capacity() capacity}. Restart them in {@link Entity#onActivate}, or
+ * use a {@linkplain Persisted#remind reminder}. An entity with a running timer is never idle, so cancel a repeating
+ * timer when you no longer need it.
+ *
+ * <p>Call these methods only from the entity's own handlers and {@code onActivate}. If the handler throws, its calls
+ * have no effect. However long the entity is busy, for example with a write, at most one request from each timer is
+ * queued.
  *
  * @param <E> the entity class
  */
 public interface Timers<E extends Entity<E>> {
     /**
-     * Sends {@code request} to this entity once, after {@code delay}: at most 100 days, and at once if it is zero or negative, as that to a stored
-     * time may be. Its reply is dropped.
+     * Starts a timer that sends {@code request} to this entity once. The reply is discarded.
+     *
+     * @param key identifies the timer, and replaces any other timer with the same key
+     * @param delay at most 100 days. Zero or less fires immediately, so it is safe to pass the time remaining until a
+     *     stored deadline
+     * @throws IllegalArgumentException if the delay is longer than 100 days
      */
     void after(String key, Duration delay, Request<E, ?> request);
 
-    /** Sends {@code request} to this entity again and again, {@code period} after it was handled last; {@code period} must be positive and at most 100
-     * days. Replies are dropped. */
+    /**
+     * Starts a timer that sends {@code request} to this entity repeatedly, with a fixed delay after the previous
+     * request was handled. The replies are discarded.
+     *
+     * @param key identifies the timer, and replaces any other timer with the same key
+     * @param period the delay before each request; positive and at most 100 days
+     * @throws IllegalArgumentException if the period is out of range
+     */
     void every(String key, Duration period, Request<E, ?> request);
 
-    /** Cancels the timer under {@code key}, if there is one. */
+    /** Cancels the timer with the given key. Does nothing if there is no such timer. */
     void cancel(String key);
 }

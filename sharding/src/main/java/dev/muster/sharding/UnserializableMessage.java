@@ -1,18 +1,23 @@
 package dev.muster.sharding;
 
 /**
- * A request or a reply could not be encoded or decoded, or is too large to travel. Nothing was written because of an
- * unserializable request; an unserializable reply leaves after the write, which stands.
+ * Indicates that a request, reply, event or state could not be encoded or decoded, or exceeds a size limit. Requests
+ * and replies are limited to 16 MiB by default ({@code muster.largest-message}).
+ *
+ * <p>If the problem was the reply, the request has run and its write remains. Otherwise nothing was written.
  */
 public final class UnserializableMessage extends EntityException {
     private static final long serialVersionUID = 1L;
 
-    /** With a sentence for whoever reads the log. */
+    /** Creates an exception with the given detail message. */
     public UnserializableMessage(String message) {
         super(message);
     }
 
-    /** With the cause, when it happened in this process. */
+    /**
+     * Creates an exception with the given detail message and cause. The cause is available only in the process where
+     * the failure occurred.
+     */
     public UnserializableMessage(String message, Throwable cause) {
         super(message, cause);
     }

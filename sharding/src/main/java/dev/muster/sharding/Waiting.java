@@ -4,41 +4,53 @@ import dev.muster.sharding.behavior.DeferredReplyQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests that an entity answers later, when something has happened. An entity keeps one in a field for each thing that others wait for:
+ * A group of requests whose replies an entity has deferred with {@link Entity#replyLater}, for example to implement
+ * long polling. Keep one instance in a field for each condition that callers can wait for:
  *
  * <pre>{@code
  * private final Waiting<Long> buyers = new Waiting<>();
  *
- * on(AwaitTotal.class, asked -> state().isSettled() ? reply(state().total()) : replyLater(buyers));
- * on(Settle.class, settle -> persist(new Settled()).thenReply(order -> {
- *     buyers.replyAll(order.total());
- *     return order.total();
- * }));
+ * on(AwaitTotal.class, request -> state().isSettled() ? reply(state().total()) : replyLater(buyers));
+ * on(Settle.class, settle -> persist(new Settled())
+ *         .thenRun(order -> buyers.replyAll(order.total()))
+ *         .thenDone());
  * }</pre>
  *
- * <p>Whoever asks waits for as long as the timeout of the ask. If the entity leaves memory, moves or restarts before it has answered, the request
- * is sent to it again. At most {@value DeferredReplyQueue#MAX_WAITING} requests wait in one; when there is another, the one that has waited longest fails with
- * {@link Overloaded}. Only for the entity's own handlers; not thread safe.
+ * <p>The caller's ask timeout still applies. If the entity is passivated, moves or restarts before it replies, Muster
+ * sends it the request again. One instance holds at most {@value DeferredReplyQueue#MAX_WAITING} requests; when another
+ * arrives, the oldest fails with {@link Overloaded}.
  *
- * @param <R> the reply of the requests
+ * <p>This class is not thread safe. Use it only from the entity's own handlers.
+ *
+ * @param <R> the reply type of the requests
  */
 public final class Waiting<R> {
     private final DeferredReplyQueue replies = new DeferredReplyQueue();
 
-    /** One in which nobody waits yet. */
+    /** Creates an empty group. */
     public Waiting() {}
 
-    /** Answers all that wait with {@code value}, null for requests that are only acknowledged. */
+    /**
+     * Replies to all waiting requests and removes them. If the current handler writes, the replies are sent after the
+     * commit.
+     *
+     * @param value the reply, or null if the reply type is {@code Void}
+     */
     public void replyAll(@Nullable R value) {
         replies.replyAll(value);
     }
 
-    /** Refuses all that wait; their callers get {@link RequestRejected} with this reason. */
+    /**
+     * Rejects all waiting requests and removes them. If the current handler writes, the rejections are sent after the
+     * commit.
+     *
+     * @param reason the message of the {@link RequestRejected} that each caller gets
+     */
     public void rejectAll(String reason) {
         replies.rejectAll(reason);
     }
 
-    /** How many requests wait. */
+    /** Returns the number of waiting requests. */
     public int size() {
         return replies.size();
     }

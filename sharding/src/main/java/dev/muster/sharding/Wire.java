@@ -7,24 +7,35 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The stable name under which a type travels and is stored, and the version of what is stored. Without it a type has its simple class
- * name and version 1. Give the old name here when you rename a class whose messages or events already exist, and the next
- * version when you change an event or a state so that its old form cannot be read as the new one: see
- * {@link EventSourcedEntity#upcast}.
+ * Sets the stable name and the version under which a type is sent and stored. Without this annotation, a type has its
+ * simple class name and version 1.
  *
- * <p>Before a component of a record it is the name of that component: {@code record Joined(@Wire("mail") String email)} reads what was stored as
- * {@code mail}. It has no version there. In Kotlin, annotate the property in the primary constructor. On other parameters it has no effect.
+ * <p>When you rename a class whose instances are already stored or are sent by running nodes, specify its old name
+ * here. When you change an event or a state so that the old data cannot be read as the new type, raise the version and
+ * register an {@linkplain EventSourcedEntity#upcast upcast}.
+ *
+ * <pre>{@code
+ * @Wire("Joined") record MemberJoined(@Wire("mail") String email) {}
+ * }</pre>
+ *
+ * <p>On a record component, the annotation sets the name of that component, so the example reads {@code email} from
+ * data that was stored as {@code mail}. A component has no version. In Kotlin, annotate the property in the primary
+ * constructor. The annotation has no effect on other parameters.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.RECORD_COMPONENT, ElementType.PARAMETER})
 public @interface Wire {
     /**
-     * The name: up to 100 letters, digits, {@code _ $ .} and {@code -}, unique among the requests, or among the events, of one entity type.
-     * Default the simple class name.
+     * Returns the wire name, which consists of up to 100 letters, digits and the characters {@code _ $ . -}. It must be
+     * unique among the requests of an entity type, or among its events. The default is the simple class name, or the
+     * name of the record component.
      */
     String value() default "";
 
-    /** The version of an event, a state or a request, from 1. See {@link Entity#upcastRequest} for requests. */
+    /**
+     * Returns the version of an event, state or request, which is 1 or higher. The default is 1. See
+     * {@link EventSourcedEntity#upcast} for events and {@link Entity#upcastRequest} for requests.
+     */
     int version() default 1;
 }

@@ -15,8 +15,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Steps that span several entities or outside services, and what undoes them when a later one is refused. Whatever dies in between, it goes on where it
- * was, for months if it must.
+ * An entity that runs a sequence of steps across other entities or external services, following the saga pattern. If a
+ * step is rejected, Muster runs the compensation of each completed step in reverse order. Progress is stored after
+ * every step, so a workflow survives failovers and restarts and can run for months.
  *
  * <pre>{@code
  * public final class Transfer extends Workflow<Transfer, Transfer.Plan> {
@@ -29,16 +30,19 @@ import java.util.function.Function;
  *     }
  * }
  *
- * node.entity(Transfer.class, "17").ask(Transfer.start(new Plan("ann", "bob", 500)));
+ * node.entity(Transfer.class, "17").ask(Transfer.start(new Transfer.Plan("ann", "bob", 500)));
  * }</pre>
  *
- * <p>The steps run in the order of their declaration. A step function can run more than once, so it must have no side
- * effects and must not block: return an action and let Muster perform it. If the function throws anything or returns
- * null, the workflow is {@code STUCK} with that reason and tries again with back-off. It still answers {@link #status},
+ * <p>The <em>plan</em> is the workflow's input and working state. Steps run in the order in which the constructor
+ * declares them. The static methods of this class only create requests; send them to a workflow as to any other entity.
+ *
+ * <p>A step function can run more than once, so it must have no side effects and must not block: return an action and
+ * let Muster perform it. If the function throws anything or returns null, the workflow becomes
+ * {@linkplain WorkflowStatus.Phase#STUCK stuck} and retries with backoff. It still responds to {@link #status},
  * {@link #retry}, {@link #skip} and {@link #undo}.
  *
- * @param <W> the class itself
- * @param <P> what a workflow is started with: a record
+ * @param <W> the subclass itself
+ * @param <P> the type of the plan, a record
  */
 public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     private final WorkflowRunner<W, P> runner = new WorkflowRunner<>(behavior(), new RunnerHost());
@@ -61,15 +65,25 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     @Wire("Workflow.Undo")
     record Undo<W extends Workflow<W, P>, P>(String reason) implements Request<W, WorkflowStatus> {}
 
-    /** A time has come that a step waits for. */
+    /**
+     * The reminder that wakes the workflow at the end of a pause, a retry backoff or a call timeout. {@code turn}
+     * identifies the step that set it.
+     */
     @Wire("Workflow.Due")
     record Due<W extends Workflow<W, P>, P>(int turn) implements Request<W, Void> {}
 
-    /** The deadline of a step has passed. */
+    /** The reminder that fires at a step's deadline. {@code turn} identifies the step that set it. */
     @Wire("Workflow.Late")
     record Late<W extends Workflow<W, P>, P>(int turn) implements Request<W, Void> {}
 
-    /** An attempt at a call has ended. A definite outcome is passed through the node's {@code StepResults}. */
+    /**
+     * Reports that an attempt to call an external service has ended. A success or rejection is not part of this
+     * request, but is passed through the node's {@code StepResults}.
+     *
+     * @param turn identifies the step that made the call
+     * @param before the step's failure count when the attempt began
+     * @param failure the reason for the failure or rejection; empty after a success
+     */
     @Wire("Workflow.Returned")
     record Returned<W extends Workflow<W, P>, P>(int turn, int before, String failure, boolean isRefused)
             implements Request<W, Void> {}
@@ -77,8 +91,11 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     @Wire("Workflow.Forget")
     record Forget<W extends Workflow<W, P>, P>() implements Request<W, Void> {}
 
-    /** Only subclasses make workflows. */
-    @SuppressWarnings("unchecked") // the parameters of the requests are those of the workflow
+    /**
+     * Creates a workflow without steps. The subclass's constructor declares them with {@link #step} and
+     * {@link #waitFor}.
+     */
+    @SuppressWarnings("unchecked") // The type parameters of the requests are those of this workflow.
     protected Workflow() {
         addHandler(Start.class, start -> runner.onStart(((Start<W, P>) start).plan()));
         addHandler(GetStatus.class, request -> reply(runner.status()));
@@ -96,75 +113,106 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         behavior().handlers().setTaggedReplyHandler(runner);
     }
 
-    /** Like {@link #on}, which does not accept the class literal of a generic record. */
-    @SuppressWarnings("unchecked") // the behavior calls it only with instances of the class it was declared for
+    /**
+     * Registers a handler like {@link #on}, which cannot be used here because it does not accept the class literal of a
+     * generic record.
+     */
+    // The behavior calls a handler only with instances of the class that it was registered for.
+    @SuppressWarnings("unchecked")
     private <Q> void addHandler(Class<Q> type, Function<Q, Effect<?>> handler) {
         behavior().handlers().addRequestHandler(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
     }
 
     /**
-     * Starts a workflow. Whoever does so again, with the same plan, gets its status; another plan is refused.
+     * Returns a request that starts a workflow. Its reply is the status once the start has been stored; use
+     * {@link #end} to wait for completion.
      *
-     * @param plan what its steps know; must not be null
+     * <p>Starting is idempotent: if the workflow was already started with an equal plan, the reply is its current
+     * status. If it was started with a different plan, the request is rejected.
+     *
+     * @param plan the input that is passed to the step functions
+     * @throws NullPointerException if {@code plan} is null
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> start(P plan) {
         return new Start<>(Objects.requireNonNull(plan, "the plan of a workflow must not be null"));
     }
 
-    /** Asks how far a workflow is. */
+    /** Returns a request that queries a workflow's current status. */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> status() {
         return new GetStatus<>();
     }
 
-    /** Waits until a workflow is done or undone, for as long as the ask may take. */
+    /**
+     * Returns a request that waits until a workflow has finished, and replies with its final status: {@code DONE} or
+     * {@code UNDONE}. The ask's timeout applies, so pass a long enough one to {@link EntityRef#ask(Request, Duration)}.
+     */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> end() {
         return new AwaitEnd<>();
     }
 
     /**
-     * Retries a failed step now. If a call has succeeded but its result was never stored and is no longer in memory,
-     * this repeats the call with the same key.
+     * Returns a request that retries a failed step or compensation now, instead of after its backoff. The request is
+     * rejected if there is nothing to retry.
+     *
+     * <p>If a call has succeeded, but its result was never stored and is no longer in memory, this repeats the call
+     * with the same idempotency key.
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> retry() {
         return new Retry<>();
     }
 
     /**
-     * Has a workflow take the step that it is at as done; if it undoes it, as undone.
+     * Returns a request that makes a workflow treat its current step as completed or, during compensation, as
+     * compensated. Nothing that was already sent is recalled, so check what the receiver has done before you skip a
+     * step.
      *
-     * @param step its name; refused if the workflow is not there, or if the step's message or call is under way and the workflow is not stuck
+     * <p>The request is rejected if the workflow is at another step, or if the step's message or call is in flight and
+     * the workflow is not stuck.
+     *
+     * @param step the name of the current step
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> skip(String step) {
         return new Skip<>(step);
     }
 
     /**
-     * Compensates the completed steps, as soon as the outcome of the current step is known. A step that has succeeded
-     * but is stuck because its result cannot be kept is compensated too, with a plan that lacks that result.
+     * Returns a request that aborts a workflow and compensates its completed steps, as soon as the outcome of the
+     * current step is known. The request is rejected if the workflow has not started or has already completed all
+     * steps.
+     *
+     * <p>A step that has succeeded, but is stuck because its result cannot be stored, is compensated too, with a plan
+     * that lacks that result.
+     *
+     * @param reason reported by {@link WorkflowStatus#reason()}; truncated to 500 characters
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> undo(String reason) {
         return new Undo<>(sanitizeReason(reason));
     }
 
-    /** Erases a workflow that is over; then its id may be used again. Refused before the end. */
+    /**
+     * Returns a request that erases a finished workflow, after which its id can be reused. The request is rejected if
+     * the workflow has not finished. See also {@link #forgetAfter}.
+     */
     public static <W extends Workflow<W, P>, P> Request<W, Void> forget() {
         return new Forget<>();
     }
 
     /**
-     * Declares the next step; to be called in the constructor.
+     * Declares the next step. Call this in the constructor.
      *
-     * @param name under which the step is stored: a later release must use the same
-     * @param action says what the step does, by {@link #ask}, {@link #call}, {@link #callBlocking}, {@link #pause}, {@link #nothing} or {@link #refuse}
-     * @throws IllegalStateException when there is a step with that name, or the workflow is constructed
+     * @param name identifies the step in stored workflows, so later releases must keep it
+     * @param action returns the step's action from {@link #ask}, {@link #call}, {@link #callBlocking}, {@link #pause},
+     *     {@link #nothing} or {@link #refuse}. It can run more than once, so it must have no side effects
+     * @return the step, on which you can set a compensation, a deadline and other options
+     * @throws IllegalStateException if the name is empty or already in use, or the constructor has returned
      */
     protected final <R> WorkflowStep<P, R> step(String name, Function<? super P, WorkflowAction<R>> action) {
         return registerStep(new WorkflowStep<>(name, null, action), name);
     }
 
     /**
-     * Declares a step that waits for a signal: a request of a type that no other step uses. A signal that arrives before
-     * its step is stored, and {@code keep} receives it when the workflow reaches the step.
+     * Declares a step that waits for a signal, such as an approval. The signal is an ordinary request to the workflow
+     * with the reply type {@code Void}. Call this in the constructor.
      *
      * <pre>{@code
      * public record Approve(String by) implements Request<Purchase, Void> {}
@@ -172,7 +220,14 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * waitFor("approval", Approve.class).keep((plan, approve) -> plan.approvedBy(approve.by())).within(Duration.ofDays(7));
      * }</pre>
      *
-     * @throws IllegalStateException when another step waits for the same type
+     * <p>A signal that arrives before its step is stored, and {@link WorkflowStep#keep} receives it when the workflow
+     * reaches the step. A second signal for the same step is rejected.
+     *
+     * @param name identifies the step in stored workflows, so later releases must keep it
+     * @param signalType a request type that no other step or handler uses
+     * @return the step, on which you can set a compensation, a deadline and other options
+     * @throws IllegalStateException if the name is empty, the name or the signal type is already in use, or the
+     *     constructor has returned
      */
     protected final <Q extends Request<W, Void>> WorkflowStep<P, Q> waitFor(String name, Class<Q> signalType) {
         WorkflowStep<P, Q> step = registerStep(
@@ -201,90 +256,121 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     }
 
     /**
-     * Erases each workflow some time after it has ended; call this in the constructor. By default it stays until
-     * {@link #forget}.
+     * Erases each workflow of this type automatically some time after it has finished. Call this in the constructor. By
+     * default, a finished workflow is kept until it receives {@link #forget}, so that a repeated {@link #start} cannot
+     * run it again.
      *
-     * @param duration zero or less means at once, and one that is too long to represent means never
+     * @param duration how long to keep a finished workflow; zero or less erases it immediately, and a duration that is
+     *     too long to represent means never
+     * @throws IllegalStateException if the constructor has returned
      */
     protected final void forgetAfter(Duration duration) {
         behavior().handlers().requireInConstructor("forgetAfter(...)");
         runner.setRetention(duration);
     }
 
-    /** Asks an entity: once in effect, and for as long as it takes. If it refuses, what was done is undone. */
+    /**
+     * Returns an action that sends a request to an entity through the workflow's outbox. The request takes effect
+     * exactly once, and the step waits for its reply as long as necessary. If the entity rejects it, the workflow
+     * compensates its completed steps.
+     *
+     * @throws IllegalArgumentException if the entity type stores nothing or is not registered, or the id is invalid
+     * @throws UnserializableMessage if the request cannot be encoded
+     */
     protected final <E extends Entity<E>, R> WorkflowAction<R> ask(Class<E> type, String id, Request<E, R> request) {
         OutboxTarget to = OutboxTarget.of(entity(type, id));
         return new WorkflowAction<>(new StepAction.Ask(to.entityName(), to.encodeRequest(request)));
     }
 
     /**
-     * Calls an outside service. A stage that fails with {@link RequestRejected} is a refusal. Any other failure, anything
-     * that {@code service} throws, and a stage that takes longer than a minute count as a failed attempt with an unknown
-     * outcome: see {@link WorkflowStep#retry}.
+     * Returns an action that calls an external service asynchronously.
      *
-     * @param service gets a key for the service to know the call by: the same for each attempt, and no other call has it. It must not block: see
-     *     {@link #callBlocking}
+     * <pre>{@code
+     * step("charge", plan -> call(key -> payments.chargeAsync(key, plan.cents())));
+     * }</pre>
+     *
+     * <p>If the stage fails with {@link RequestRejected}, the step is rejected and the workflow compensates its
+     * completed steps. Any other failure, anything that {@code service} throws, and a stage that takes longer than a
+     * minute count as a failed attempt with an unknown outcome, which is {@linkplain WorkflowStep#retry retried}.
+     *
+     * @param service starts the call. It receives an idempotency key that is the same for every attempt at this call
+     *     and different for every other call; forward it so that the service can detect duplicates. The function runs
+     *     on the workflow's thread and must not block; see {@link #callBlocking}
      */
     protected final <R> WorkflowAction<R> call(Function<String, ? extends CompletionStage<R>> service) {
         return new WorkflowAction<>(new StepAction.Call(attempt -> attempt.call(service)));
     }
 
     /**
-     * Calls an outside service through a blocking client, such as JDBC or Spring's {@code RestClient}.
+     * Returns an action that calls an external service through a blocking client, such as JDBC or Spring's
+     * {@code RestClient}.
      *
      * <pre>{@code
      * step("charge", plan -> callBlocking(key -> payments.charge(key, plan.cents())));
      * }</pre>
      *
-     * <p>The call runs on another thread, as described at {@link #pipeBlocking(java.util.concurrent.Callable)}. Throwing
-     * {@link RequestRejected} is a refusal. Anything else that it throws counts as a failed attempt with an unknown outcome:
-     * see {@link WorkflowStep#retry}. So does a call that takes longer than a minute, whose thread is interrupted when the
-     * workflow gives up on the attempt.
+     * <p>The call runs on another thread, as described at {@link #pipeBlocking(java.util.concurrent.Callable)}. If it
+     * throws {@link RequestRejected}, the step is rejected and the workflow compensates its completed steps. Anything
+     * else that it throws counts as a failed attempt with an unknown outcome, which is {@linkplain WorkflowStep#retry
+     * retried}. So does a call that takes longer than a minute; its thread is interrupted when the workflow abandons
+     * the attempt.
      */
-    protected <R> WorkflowAction<R> callBlocking(BlockingService<R> service) { // Not final: a subclass may have it.
+    // Not final, because an existing subclass may already declare this method.
+    protected <R> WorkflowAction<R> callBlocking(BlockingService<R> service) {
         Objects.requireNonNull(service, "the service of callBlocking must not be null");
         return new WorkflowAction<>(new StepAction.Call(attempt -> attempt.callBlocking(service)));
     }
 
-    /** Waits for a time. Zero or less means no wait, and a time that is too long to represent means forever. */
+    /**
+     * Returns an action that waits before the next step. The wait is stored as a reminder, so it survives passivation
+     * and restarts.
+     *
+     * @param duration zero or less means no wait, and a duration that is too long to represent means forever
+     */
     protected final WorkflowAction<Void> pause(Duration duration) {
         return new WorkflowAction<>(
                 new StepAction.Pause(Objects.requireNonNull(duration, "the time of a pause must not be null")));
     }
 
-    /** Does nothing; what is kept of it is null. */
+    /**
+     * Returns an action that completes the step immediately. If the step has a {@link WorkflowStep#keep} function, it
+     * receives null as the result.
+     */
     protected final <R> WorkflowAction<R> nothing() {
         return new WorkflowAction<>(new StepAction.Nothing());
     }
 
     /**
-     * Refuses to go on, so the completed steps are compensated. If an earlier attempt at this step made a call whose
-     * outcome is unknown, the workflow is {@code STUCK} instead.
+     * Returns an action that rejects the step, so that the workflow compensates its completed steps. If an earlier
+     * attempt at this step made a call whose outcome is unknown, the workflow becomes stuck instead.
+     *
+     * @param reason reported by {@link WorkflowStatus#reason()}; truncated to 500 characters
      */
     protected final <R> WorkflowAction<R> refuse(String reason) {
         return new WorkflowAction<>(new StepAction.Refuse(sanitizeReason(reason)));
     }
 
     /**
-     * The plan, with what was kept of steps.
+     * Returns the current plan, including the results that {@link WorkflowStep#keep} has added to it.
      *
-     * @throws IllegalStateException before the start
+     * @throws IllegalStateException if the workflow has not been started
      */
     protected final P plan() {
         return runner.plan();
     }
 
-    /** The names of its steps, in their order. */
+    /** Returns the names of the steps in the order of their declaration. */
     final List<String> stepNames() {
         return runner.stepNames();
     }
 
-    /** Resumes the work that was in progress when the workflow left memory. */
+    /** Resumes the work that was in progress when the workflow was passivated or its node failed. */
     @Override
     protected final void onActivate() {
         runner.resume();
     }
 
+    /** Gives the {@link WorkflowRunner} access to this workflow's protected and package-private members. */
     private final class RunnerHost implements WorkflowHost<W, P> {
         @Override
         public Class<?> workflowClass() {

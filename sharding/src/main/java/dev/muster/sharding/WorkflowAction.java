@@ -3,12 +3,13 @@ package dev.muster.sharding;
 import dev.muster.sharding.workflow.StepAction;
 
 /**
- * What a step of a {@link Workflow} does, as the step's function returns it: from {@link Workflow#ask}, {@link Workflow#call}, {@link Workflow#callBlocking}, {@link Workflow#pause},
+ * The action that a step function or compensation of a {@link Workflow} returns for Muster to perform. Create one with
+ * {@link Workflow#ask}, {@link Workflow#call}, {@link Workflow#callBlocking}, {@link Workflow#pause},
  * {@link Workflow#nothing} or {@link Workflow#refuse}.
  *
- * @param <R> what comes of it
+ * @param <R> the type of the action's result, which {@link WorkflowStep#keep} receives
  */
-@SuppressWarnings("UnusedTypeParameter") // R ties what a step does to what is kept of it
+@SuppressWarnings("UnusedTypeParameter") // R ties a step's action to the result type of its keep function.
 public final class WorkflowAction<R> {
     private final StepAction action;
 

@@ -4,35 +4,46 @@ import dev.muster.sharding.WorkflowStatus.Phase;
 import java.time.Instant;
 
 /**
- * How far a {@link Workflow} is.
+ * The status of a {@link Workflow}, which is the reply to {@link Workflow#status} and most other workflow requests.
  *
- * @param phase where it is on the whole
- * @param step the step that it carries out, waits at, or undoes; empty before and after
- * @param since when it came there
- * @param reason what went wrong last at this step, or why it was undone; empty if nothing has gone wrong
+ * @param phase the overall state of the workflow
+ * @param step the name of the step that is running, waiting or being compensated; empty before the start and after the
+ *     end
+ * @param since when the workflow reached that step, or when it finished
+ * @param reason the last failure at this step, or else the reason why the workflow was aborted; empty if nothing has
+ *     failed
  */
 @Wire("Workflow.Status")
 public record WorkflowStatus(Phase phase, String step, Instant since, String reason) {
-    /** Where a workflow is on the whole. */
+    /** The overall state of a workflow. */
     @Wire("Workflow.StatusPhase")
     public enum Phase {
-        /** Nobody has started it. */
+        /** The workflow has not been started. */
         NEW,
-        /** It carries out a step. */
+        /** The workflow is executing a step. */
         RUNNING,
-        /** It waits for a time, or for somebody to send it something. */
+        /** The workflow is waiting for a pause to end or for a signal. */
         WAITING,
-        /** It undoes what it has done. */
+        /**
+         * The workflow has been aborted. It is compensating its completed steps, or is first waiting for the outcome of
+         * the current step.
+         */
         UNDOING,
-        /** A step or compensation keeps failing. It is retried with back-off until it works or an operator steps in: see {@link Workflow#retry}. */
+        /**
+         * A step or compensation keeps failing. The workflow retries it with backoff until it succeeds or an operator
+         * intervenes with {@link Workflow#retry}, {@link Workflow#skip} or {@link Workflow#undo}.
+         */
         STUCK,
-        /** All steps are done. */
+        /** All steps have completed. This phase is final. */
         DONE,
-        /** What was done is undone. */
+        /** The workflow was aborted, and all its compensations have completed. This phase is final. */
         UNDONE
     }
 
-    /** Whether nothing more will happen. */
+    /**
+     * Returns whether the workflow has finished, which means that its phase is {@link Phase#DONE} or
+     * {@link Phase#UNDONE}.
+     */
     public boolean isOver() {
         return phase == Phase.DONE || phase == Phase.UNDONE;
     }

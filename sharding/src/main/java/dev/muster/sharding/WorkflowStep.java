@@ -8,10 +8,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One step of a {@link Workflow}, to be described further in the workflow's constructor.
+ * One step of a {@link Workflow}, as returned by {@link Workflow#step} and {@link Workflow#waitFor}. Its methods set
+ * the step's options, and are meant to be chained in the workflow's constructor:
  *
- * @param <P> the plan of the workflow
- * @param <R> what comes of the step
+ * <pre>{@code
+ * step("charge", plan -> call(key -> payments.charge(key, plan.cents())))
+ *         .keep(Plan::withReceipt)
+ *         .undo(plan -> call(key -> payments.refund(key, plan.receipt())))
+ *         .retry(5, Duration.ofSeconds(2))
+ *         .within(Duration.ofHours(1));
+ * }</pre>
+ *
+ * @param <P> the type of the workflow's plan
+ * @param <R> the type of the step's result
  */
 public final class WorkflowStep<P, R> {
     private static final Duration MAX_BACKOFF = Duration.ofMillis(Long.MAX_VALUE);
@@ -24,22 +33,35 @@ public final class WorkflowStep<P, R> {
         this.definition = new StepDefinition<>(name, signalType, plan -> unwrap("step", action.apply(plan)));
     }
 
-    /** Says what undoes the step, when a later one is refused. Steps without this are passed over then. */
+    /**
+     * Declares the step's compensation, which runs if the workflow is aborted after this step has completed. By default
+     * a step has none, and is skipped during compensation.
+     *
+     * <p>If the compensation is rejected or fails, the workflow becomes stuck and retries it with backoff.
+     *
+     * @param compensation returns the action that reverses the step. Like a step function, it can run more than once
+     *     and must have no side effects
+     * @return this step
+     */
     public WorkflowStep<P, R> undo(Function<? super P, ? extends WorkflowAction<?>> compensation) {
         definition.setCompensation(compensation == null ? null : plan -> unwrap("undo", compensation.apply(plan)));
         return this;
     }
 
     /**
-     * Puts the result of the step into the plan, for later steps and for compensations. The function can run more than
-     * once, so it must have no side effects. If it throws, returns null or returns a plan that cannot be stored, the
-     * workflow is {@code STUCK} at this step and tries again with the same result.
+     * Stores the step's result in the plan, for later steps and for compensations. By default the result is discarded.
      *
      * <pre>{@code
      * step("reserve", plan -> ask(Hall.class, plan.hall(), new Reserve())).keep(Plan::withSeat);
      * }</pre>
      *
-     * @param updatePlan makes the new plan of the present one and the reply
+     * <p>The function can run more than once, so it must have no side effects. If it throws, returns null or returns a
+     * plan that cannot be stored, the workflow becomes stuck at this step and retries the function with the same
+     * result.
+     *
+     * @param updatePlan returns the new plan, given the current plan and the entity's reply, the call's result or the
+     *     signal
+     * @return this step
      */
     public WorkflowStep<P, R> keep(BiFunction<? super P, ? super R, ? extends P> updatePlan) {
         definition.setKeepFunction(updatePlan);
@@ -47,10 +69,18 @@ public final class WorkflowStep<P, R> {
     }
 
     /**
-     * Says how often an outside service is called before the workflow is undone. Default: 10 times, with pauses from 1 second on.
+     * Sets how a failed {@linkplain Workflow#call call} to an external service is retried. The default is 10 attempts
+     * with a first backoff of 1 second.
      *
-     * @param maxAttempts at least 1
-     * @param firstBackoff after the first failure; it doubles with each further one, up to an hour
+     * <p>When the attempts are used up, the workflow is aborted. Because a failed attempt may still have taken effect,
+     * Muster keeps repeating the call with the same idempotency key until its outcome is known, and only then starts
+     * the compensation.
+     *
+     * @param maxAttempts the number of attempts, including the first; at least 1
+     * @param firstBackoff the wait after the first failure, at least 1 ms. It doubles with each further failure, up to
+     *     one hour
+     * @return this step
+     * @throws IllegalArgumentException if an argument is out of range
      */
     public WorkflowStep<P, R> retry(int maxAttempts, Duration firstBackoff) {
         if (maxAttempts < 1 || firstBackoff.compareTo(Duration.ofMillis(1)) < 0) {
@@ -63,9 +93,13 @@ public final class WorkflowStep<P, R> {
     }
 
     /**
-     * Sets a deadline: if the step is not done by then, the workflow is undone. By default a step has no deadline.
+     * Sets a deadline for the step. By default a step has none. If the step has not completed in time, the workflow is
+     * aborted. If its message or call may have taken effect, the compensation starts only when the outcome is known.
      *
-     * @param timeout must be positive; one that is too long to represent means never
+     * @param timeout the time allowed from when the workflow reaches the step; a duration that is too long to represent
+     *     means no deadline
+     * @return this step
+     * @throws IllegalArgumentException if {@code timeout} is zero or negative
      */
     public WorkflowStep<P, R> within(Duration timeout) {
         if (timeout.isNegative() || timeout.isZero()) {

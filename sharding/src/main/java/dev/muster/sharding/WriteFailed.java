@@ -1,19 +1,25 @@
 package dev.muster.sharding;
 
 /**
- * The journal or state store failed or refused the write: the store is broken, or another node has taken the entity over (a fenced
- * write). A refused write is not stored; after a failed one the events or the state may or may not be there. The entity restarts from its
- * stored state.
+ * Indicates that the store rejected an entity's write, or that the write failed.
+ *
+ * <p>A rejected write is not stored. This happens, for example, when another node has taken over the entity and the
+ * store fences off the previous owner. A failed write may or may not be stored. The entity restarts from its stored
+ * state, so a subsequent read shows which it was. Check the state before you retry, unless the request has an
+ * {@linkplain EntityRef#once(String) idempotency key}.
  */
 public final class WriteFailed extends EntityException {
     private static final long serialVersionUID = 1L;
 
-    /** With a sentence for whoever reads the log. */
+    /** Creates an exception with the given detail message. */
     public WriteFailed(String message) {
         super(message);
     }
 
-    /** With the cause, when it happened in this process. */
+    /**
+     * Creates an exception with the given detail message and cause. The cause is available only in the process where
+     * the failure occurred.
+     */
     public WriteFailed(String message, Throwable cause) {
         super(message, cause);
     }

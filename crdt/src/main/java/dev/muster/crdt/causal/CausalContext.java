@@ -8,22 +8,24 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
 /**
- * The set of dots a replica has seen, as intervals with gaps; an immutable value. A maximum per replica would not do: deltas
- * may arrive with gaps, and a context that covers dots it has not received deletes them (Almeida et al. 2018, section 7.2).
+ * An immutable set of dots, which records the writes that a replica has observed. It is stored as intervals
+ * (<em>runs</em>) of sequence numbers and can have gaps. A version vector would not suffice, because deltas can arrive
+ * out of order, and a context that covers a dot whose write has not arrived would delete that write (Almeida et al.
+ * 2018, section 7.2).
  *
- * <p>Canonical: per replica, in ascending order, the intervals are sorted, disjoint and not adjacent, so equal sets are equal
- * values.
+ * <p>The representation is canonical: replicas are in ascending order, and each replica's runs are sorted, disjoint and
+ * not adjacent. Equal sets are therefore equal objects.
  */
 public final class CausalContext {
     private static final long[] NO_RUNS = {};
 
-    /** The context of a replica that has seen nothing. */
+    /** The context that contains no dots. */
     public static final CausalContext EMPTY = new CausalContext(NO_RUNS, new long[0][]);
 
-    /** Ascending. */
+    /** The replica IDs in ascending order. */
     private final long[] replicas;
 
-    /** Per replica: first, last, first, last, ... never empty. */
+    /** The runs of each replica as a flat, non-empty array: first, last, first, last, and so on. */
     private final long[][] runs;
 
     private CausalContext(long[] replicas, long[][] runs) {
@@ -31,7 +33,11 @@ public final class CausalContext {
         this.runs = runs;
     }
 
-    /** The context of one interval of one replica's dots, both ends included. */
+    /**
+     * Returns the context that contains one replica's dots from {@code first} to {@code last}, inclusive.
+     *
+     * @throws IllegalArgumentException unless {@code 1 <= first <= last}
+     */
     public static CausalContext of(long replica, long first, long last) {
         if (first < 1 || last < first) {
             throw new IllegalArgumentException("interval must be 1 <= first <= last, was " + first + " to " + last);
@@ -39,21 +45,20 @@ public final class CausalContext {
         return new CausalContext(new long[] {replica}, new long[][] {{first, last}});
     }
 
-    /** The context of one dot. */
+    /** Returns the context that contains only this dot. */
     public static CausalContext of(Dot dot) {
         return of(dot.replica(), dot.sequence(), dot.sequence());
     }
 
-    /** Collects dots and intervals, in any order, in linear time. */
+    /** Builds a context in linear time from dots and intervals that are added in any order. */
     public static final class Builder {
         private final SortedMap<Long, IntervalCollector> collected = new TreeMap<>();
 
-        /** Adds one dot. */
         public Builder add(Dot dot) {
             return add(dot.replica(), dot.sequence(), dot.sequence());
         }
 
-        /** Adds one interval of one replica's dots, both ends included. */
+        /** Adds one replica's dots from {@code first} to {@code last}, inclusive. */
         public Builder add(long replica, long first, long last) {
             if (first < 1 || last < first) {
                 throw new IllegalArgumentException("interval must be 1 <= first <= last, was " + first + " to " + last);
@@ -62,13 +67,11 @@ public final class CausalContext {
             return this;
         }
 
-        /** Adds all dots of a context. */
         public Builder add(CausalContext context) {
             context.forEachRun(this::add);
             return this;
         }
 
-        /** What was collected. */
         public CausalContext build() {
             long[] replicas = new long[collected.size()];
             long[][] runs = new long[replicas.length][];
@@ -81,30 +84,30 @@ public final class CausalContext {
         }
     }
 
-    /** Whether no dot was seen. */
+    /** Returns whether the context contains no dots. */
     public boolean isEmpty() {
         return replicas.length == 0;
     }
 
-    /** Whether the dot was seen. Logarithmic in the number of gaps. */
+    /** Returns whether the context contains the dot. Takes time logarithmic in the number of gaps. */
     public boolean contains(Dot dot) {
         int index = Arrays.binarySearch(runsOf(dot.replica()), dot.sequence());
-        // An exact hit is an end of an interval. Otherwise an odd insertion point lies inside one.
+        // An exact match is an endpoint of a run. Otherwise, an odd insertion point lies inside a run.
         return index >= 0 || (-(index + 1) & 1) == 1;
     }
 
-    /** The dot the replica's next write gets: above all of its dots seen here. */
+    /** Returns the dot for the replica's next write, which is above all of its dots in this context. */
     public Dot next(long replica) {
         return new Dot(replica, last(replica) + 1);
     }
 
-    /** The highest number of the replica's dots seen here; 0 if there is none. */
+    /** Returns the replica's highest sequence number in this context, or 0 if it has no dots here. */
     public long last(long replica) {
         long[] replicaRuns = runsOf(replica);
         return replicaRuns.length == 0 ? 0 : replicaRuns[replicaRuns.length - 1];
     }
 
-    /** All dots of either. */
+    /** Returns the dots that are in either context. */
     public CausalContext union(CausalContext other) {
         if (isEmpty()) {
             return other;
@@ -112,27 +115,27 @@ public final class CausalContext {
         return other.isEmpty() ? this : combine(other, CausalContext::unionRuns);
     }
 
-    /** The dots of this one that the other has not. */
+    /** Returns the dots that are in this context but not in the other. */
     public CausalContext subtract(CausalContext other) {
         return isEmpty() || other.isEmpty() ? this : combine(other, CausalContext::subtractRuns);
     }
 
-    /** The dots that both have. */
+    /** Returns the dots that are in both contexts. */
     public CausalContext intersect(CausalContext other) {
         return subtract(subtract(other));
     }
 
-    /** Whether the other has seen every dot of this one. */
+    /** Returns whether this context is a subset of the other. */
     public boolean leq(CausalContext other) {
         return subtract(other).isEmpty();
     }
 
-    /** The dots of this one that none of these replicas wrote. */
+    /** Returns this context without the dots of the given replicas. */
     public CausalContext without(Collection<Long> others) {
         return filterByReplica(replica -> !others.contains(replica));
     }
 
-    /** The dots of this one that this replica wrote. */
+    /** Returns only the dots of the given replica. */
     public CausalContext by(long replicaId) {
         return filterByReplica(replica -> replica == replicaId);
     }
@@ -150,7 +153,7 @@ public final class CausalContext {
         return fromArrays(ids, replicaRuns, size);
     }
 
-    /** For each replica all dots up to its last one here: the least version vector above this context. */
+    /** Returns this context with all gaps filled: the smallest version vector that contains it. */
     public CausalContext filled() {
         Builder filled = new Builder();
         for (long replica : replicas) {
@@ -159,12 +162,12 @@ public final class CausalContext {
         return filled.build();
     }
 
-    /** The replicas whose dots it has, ascending. */
+    /** Returns the IDs of the replicas that have dots in this context, in ascending order. */
     public List<Long> replicas() {
         return Arrays.stream(replicas).boxed().toList();
     }
 
-    /** The first intervals of this one, at most so many. */
+    /** Returns this context truncated to its first {@code maxRuns} runs. */
     public CausalContext head(int maxRuns) {
         if (runCount() <= maxRuns) {
             return this;
@@ -179,7 +182,7 @@ public final class CausalContext {
         return head.build();
     }
 
-    /** Calls the visitor with each interval, ordered by replica and then by number. */
+    /** Passes each run to the visitor, ordered by replica and then by sequence number. */
     public void forEachRun(RunVisitor visitor) {
         for (int index = 0; index < replicas.length; index++) {
             long[] replicaRuns = runs[index];
@@ -189,7 +192,7 @@ public final class CausalContext {
         }
     }
 
-    /** Number of intervals over all replicas: the size of this value. */
+    /** Returns the number of runs across all replicas, which determines the size of this object. */
     public int runCount() {
         int count = 0;
         for (long[] replicaRuns : runs) {
@@ -198,7 +201,10 @@ public final class CausalContext {
         return count;
     }
 
-    /** A 64-bit hash, the same on every node. Another salt gives another hash, so that no two contexts are taken for equal twice. */
+    /**
+     * Returns a 64-bit hash that is the same on every node. Varying the salt prevents two different contexts from
+     * colliding repeatedly.
+     */
     public long fingerprint(long salt) {
         long[] sum = {0};
         forEachRun((replica, first, last) -> sum[0] += Fingerprint.of(replica + salt, first, last));
@@ -210,7 +216,7 @@ public final class CausalContext {
         return index < 0 ? NO_RUNS : runs[index];
     }
 
-    /** Combines the intervals of two contexts replica by replica. */
+    /** Applies the operator to the runs of each replica that occurs in either context. */
     private CausalContext combine(CausalContext other, RunOperator operator) {
         long[] ids = new long[replicas.length + other.replicas.length];
         long[][] results = new long[ids.length][];
@@ -265,7 +271,8 @@ public final class CausalContext {
         if (replicaRuns.length == 0 || subtrahend.length == 0) {
             return replicaRuns;
         }
-        // Only what lies between the ends of the one is looked at, so a small one is cheap beside a large one.
+        // Scan only the part of the subtrahend that overlaps the given runs, so that subtracting a large context from a
+        // small one is cheap.
         int a = indexOfFirstRunFrom(subtrahend, replicaRuns[0]);
         long[] result = new long
                 [replicaRuns.length + indexOfFirstRunFrom(subtrahend, replicaRuns[replicaRuns.length - 1]) - a + 2];
@@ -291,7 +298,7 @@ public final class CausalContext {
         return Arrays.copyOf(result, size);
     }
 
-    /** Where the first interval stands that does not end before this number. */
+    /** Returns the array index of the first run that ends at or after the sequence number. */
     private static int indexOfFirstRunFrom(long[] runs, long sequence) {
         int index = Arrays.binarySearch(runs, sequence);
         return (index < 0 ? -(index + 1) : index) & ~1;
@@ -321,10 +328,10 @@ public final class CausalContext {
         return text.append(" }").toString();
     }
 
-    /** Receives the intervals of a context. */
+    /** A callback for {@link CausalContext#forEachRun}. */
     @FunctionalInterface
     public interface RunVisitor {
-        /** One interval of one replica's dots, both ends included. */
+        /** Receives a run of one replica's dots, from {@code first} to {@code last} inclusive. */
         void run(long replica, long first, long last);
     }
 

@@ -4,32 +4,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of a shard that may travel alone: writes in force, each with all that it replaced, so that a reader never sees the old
- * value gone and the new one not yet there.
+ * A set of changes to a shard that can be replicated on its own. Each write is accompanied by everything that it
+ * replaced, so a reader never sees the old value removed before the new one has arrived.
  *
- * @param writes in force, ordered by dot
- * @param replacements of these writes, and removals, ordered by dot
- * @param dead dots of which nothing more is known than that they are replaced
+ * @param writes the live writes, ordered by dot
+ * @param replacements the dots that these writes replaced, and the removals, ordered by dot
+ * @param dead dots that are known to have been replaced, without a record of what replaced them
  */
 public record Delta(List<Write> writes, List<Replacement> replacements, CausalContext dead) {
     private static final int DOT_BYTES = 24;
     private static final int RUN_BYTES = 16;
 
-    /** The delta that changes nothing. */
+    /** The delta that has no effect. */
     public static final Delta EMPTY = new Delta(List.of(), List.of(), CausalContext.EMPTY);
 
-    /** Copies the lists. */
+    /** Creates a delta with unmodifiable copies of the lists. */
     public Delta {
         writes = List.copyOf(writes);
         replacements = List.copyOf(replacements);
     }
 
-    /** Whether it changes nothing. */
+    /** Returns whether this delta has no writes, replacements or dead dots. */
     public boolean isEmpty() {
         return writes.isEmpty() && replacements.isEmpty() && dead.isEmpty();
     }
 
-    /** The dots it tells are no longer in force. */
+    /** Returns the dots that this delta marks as no longer live. */
     public CausalContext replaced() {
         if (replacements.isEmpty()) {
             return dead;
@@ -39,7 +39,7 @@ public record Delta(List<Write> writes, List<Replacement> replacements, CausalCo
         return dots.build();
     }
 
-    /** All dots whose effect it holds: whoever joins it has seen these, and no others. */
+    /** Returns all dots that this delta covers. Joining the delta adds exactly these dots to a shard's context. */
     public CausalContext context() {
         if (writes.size() == 1 && replacements.isEmpty() && dead.isEmpty()) {
             return CausalContext.of(writes.get(0).dot());
@@ -50,7 +50,7 @@ public record Delta(List<Write> writes, List<Replacement> replacements, CausalCo
         return dots.add(dead).build();
     }
 
-    /** No less than the bytes it takes on the wire, and not much more. */
+    /** Returns a close upper bound on the encoded size in bytes. */
     public long sizeBytes() {
         long size = (long) RUN_BYTES * dead.runCount();
         for (Replacement replacement : replacements) {
@@ -68,7 +68,10 @@ public record Delta(List<Write> writes, List<Replacement> replacements, CausalCo
         return DOT_BYTES + (long) RUN_BYTES * replacement.replaced().runCount();
     }
 
-    /** The name of a key is sent once for writes that follow each other. */
+    /**
+     * Estimates the encoded size of a write. The key's name is encoded only once for consecutive writes to the same
+     * key.
+     */
     static long sizeOf(Write write, @Nullable Key previousKey) {
         return DOT_BYTES
                 + write.content().length

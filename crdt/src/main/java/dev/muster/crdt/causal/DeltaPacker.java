@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A delta in the making. */
+/**
+ * Collects a shard's writes and replacements into a delta until a size budget is used up. The {@code add} methods
+ * return whether there is room for more.
+ */
 final class DeltaPacker {
     private final Shard shard;
     private final List<Write> writes = new ArrayList<>();
@@ -32,7 +35,7 @@ final class DeltaPacker {
         return hasRoom();
     }
 
-    /** With its write, if that is in force. */
+    /** Adds the replacement together with its write, if that write is still live. */
     boolean add(Replacement replacement) {
         if (hasRoom() && !replacements.containsKey(replacement.dot())) {
             Write write = shard.findWrite(replacement.dot());

@@ -4,15 +4,15 @@ import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Cuts what is large into steps of a bounded cost, between which others get their turn at a shard. */
+/** Splits large removals into steps of bounded cost, so that other threads can access the shard between the steps. */
 @Pure
 public final class DeltaSplitter {
-    /** How many writes one step removes at most. */
+    /** The maximum number of writes that one step removes. */
     public static final int MAX_DOTS_PER_STEP = 1024;
 
     private DeltaSplitter() {}
 
-    /** The dots in order, {@link #MAX_DOTS_PER_STEP} at a time. */
+    /** Splits the dots, in order, into batches of at most {@link #MAX_DOTS_PER_STEP}. */
     public static List<CausalContext> split(CausalContext dots) {
         List<CausalContext.Builder> steps = new ArrayList<>();
         long[] room = {0};
@@ -32,7 +32,10 @@ public final class DeltaSplitter {
         return steps.stream().map(CausalContext.Builder::build).toList();
     }
 
-    /** Deltas that together are this one. Each large removal is one of its own, after the rest, as it might have travelled. */
+    /**
+     * Splits a delta into deltas that have the same combined effect. Each large removal becomes a separate delta after
+     * the rest, as if it had arrived in its own message.
+     */
     public static List<Delta> split(Delta delta) {
         if (delta.replacements().size() < 2) {
             return List.of(delta);

@@ -1,13 +1,17 @@
 package dev.muster.crdt.causal;
 
 /**
- * The identity of one write: the replica that made it and the how-manieth of that replica's writes to the shard it was.
+ * The unique identity of a write within a shard.
  *
- * @param replica uid of the node incarnation that wrote
- * @param sequence from 1
+ * @param replica the uid of the node incarnation that made the write
+ * @param sequence the position of the write among that replica's writes to the shard, starting at 1
  */
 public record Dot(long replica, long sequence) implements Comparable<Dot> {
-    /** Checks that the sequence is positive. */
+    /**
+     * Validates the sequence number.
+     *
+     * @throws IllegalArgumentException if it is not positive
+     */
     public Dot {
         if (sequence < 1) {
             throw new IllegalArgumentException("sequence must be positive, was " + sequence);

@@ -7,7 +7,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The writes in force of one key, ordered by content and then by dot; an immutable value. */
+/**
+ * The immutable set of live writes of one key, ordered by content and then by dot. A write is live until a later write
+ * replaces or removes it.
+ */
 public final class DotStore {
     static final SortedTree.Order<DotStore> BY_KEY = (left, right) -> left.key.compareTo(right.key);
 
@@ -15,7 +18,7 @@ public final class DotStore {
     private final SortedTree<Write> writes;
     private final int contents;
 
-    /** Sum over the writes. */
+    /** The sum of the hashes of all writes. */
     private final long fingerprint;
 
     private DotStore(Key key, SortedTree<Write> writes, int contents, long fingerprint) {
@@ -25,44 +28,49 @@ public final class DotStore {
         this.fingerprint = fingerprint;
     }
 
-    /** Of a key to which nothing is written. */
+    /** Returns a store for the key that has no writes. */
     public static DotStore empty(Key key) {
         return new DotStore(key, SortedTree.empty(Write.BY_CONTENT), 0, 0);
     }
 
-    /** Whose writes these are. */
+    /** Returns the key to which the writes belong. */
     public Key key() {
         return key;
     }
 
-    /** Whether no write is in force: the key is as if nobody had ever used it. */
+    /** Returns whether there are no live writes, which is indistinguishable from a key that was never used. */
     public boolean isEmpty() {
         return writes.isEmpty();
     }
 
-    /** Number of different contents. Several replicas may have written the same. */
+    /**
+     * Returns the number of distinct contents. It can be less than the number of writes, because several replicas can
+     * write the same content.
+     */
     public int contents() {
         return contents;
     }
 
-    /** Whether a write with this content is in force. */
+    /** Returns whether a live write has this content. */
     public boolean contains(byte[] content) {
         boolean[] found = {false};
         forEachWithContent(content, write -> found[0] = true);
         return found[0];
     }
 
-    /** The write with the greatest content, of these that of the greatest dot; null if there is none. */
+    /**
+     * Returns the write with the greatest content, with ties broken by the greatest dot, or null if the store is empty.
+     */
     public @Nullable Write last() {
         return writes.last();
     }
 
-    /** In order. */
+    /** Passes each write to the visitor, ordered by content and then by dot. */
     public void forEach(Consumer<Write> visitor) {
         writes.forEach(visitor);
     }
 
-    /** Calls the visitor with each content in order, once, however many replicas have written it. */
+    /** Passes each distinct content to the visitor once, in ascending order. */
     public void forEachContent(Consumer<byte[]> visitor) {
         byte[][] last = {null};
         forEach(write -> {
@@ -84,7 +92,7 @@ public final class DotStore {
         });
     }
 
-    /** The writes whose content starts so, in order. */
+    /** Passes each write whose content starts with the prefix to the visitor, in order. */
     public void forEachStartingWith(byte[] prefix, Consumer<Write> visitor) {
         writes.forEachFrom(Write.searchKey(prefix), write -> {
             byte[] content = write.content();
@@ -97,19 +105,22 @@ public final class DotStore {
         });
     }
 
-    /** Calls the one visitor with the writes that only this store has, the other with those that only the other has. */
+    /**
+     * Passes the writes that only this store has to {@code onlyInThis}, and those that only the other store has to
+     * {@code onlyInOther}.
+     */
     public void forEachDifference(DotStore other, Consumer<Write> onlyInThis, Consumer<Write> onlyInOther) {
         writes.forEachDifference(other.writes, onlyInThis, onlyInOther);
     }
 
-    /** The dots of the writes with this content. */
+    /** Returns the dots of the writes that have this content. */
     public CausalContext dotsOf(byte[] content) {
         CausalContext[] dots = {CausalContext.EMPTY};
         forEachWithContent(content, write -> dots[0] = dots[0].union(CausalContext.of(write.dot())));
         return dots[0];
     }
 
-    /** The dots of the writes of one replica. */
+    /** Returns the dots of the writes made by this replica. */
     public CausalContext dotsBy(long replica) {
         CausalContext.Builder dots = new CausalContext.Builder();
         forEach(write -> {
@@ -121,8 +132,9 @@ public final class DotStore {
     }
 
     /**
-     * By replica, its latest write. Where a replica replaces its own writes only one is in force, unless this node was cut off for so
-     * long that nobody remembers what replaced the one it knows; that counts as replaced at once, and is removed later.
+     * Returns the latest write of each replica. For types in which a replica always replaces its own write, there is
+     * normally only one. After a long partition an older write can still be live here, because the record of its
+     * replacement was discarded; this method ignores it, and it is removed later.
      */
     public SortedMap<Long, Write> latest() {
         SortedMap<Long, Write> latest = new TreeMap<>();
@@ -131,14 +143,14 @@ public final class DotStore {
         return latest;
     }
 
-    /** The dots of all writes. */
+    /** Returns the dots of all live writes. */
     public CausalContext dots() {
         CausalContext.Builder dots = new CausalContext.Builder();
         forEach(write -> dots.add(write.dot()));
         return dots.build();
     }
 
-    /** A 64-bit hash of the key and of which writes are in force, the same on every node. */
+    /** Returns a 64-bit hash of the key and the dots of its live writes. It is the same on every node. */
     public long hash() {
         return Fingerprint.of(
                 Fingerprint.of(key.name().getBytes(StandardCharsets.UTF_8)),

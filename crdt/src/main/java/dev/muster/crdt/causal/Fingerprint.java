@@ -1,25 +1,24 @@
 package dev.muster.crdt.causal;
 
 /**
- * 64-bit hashes that are the same on every node and whose sum over a set identifies the set. They find differences between
- * replicas; they are no defence against an adversary.
+ * Computes 64-bit hashes that are the same on every node and can be summed to get an order-independent hash of a set.
+ * They detect differences between replicas and are not cryptographically secure.
  */
 public final class Fingerprint {
     private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
 
     private Fingerprint() {}
 
-    /** Of two numbers in this order. */
+    /** Returns an order-sensitive hash of two numbers. */
     public static long of(long first, long second) {
         return mix(mix(first + GOLDEN_RATIO) ^ (second + (GOLDEN_RATIO << 1)));
     }
 
-    /** Of three numbers in this order. */
+    /** Returns an order-sensitive hash of three numbers. */
     public static long of(long first, long second, long third) {
         return of(of(first, second), third);
     }
 
-    /** Of bytes in this order. */
     public static long of(byte[] content) {
         long hash = 0xCBF29CE484222325L ^ content.length;
         for (byte octet : content) {

@@ -1,21 +1,24 @@
 package dev.muster.crdt.causal;
 
 /**
- * A hybrid logical clock: never behind the physical clock it is given nor behind any time it has observed, and strictly
- * rising (Kulkarni et al. 2014, figure 5). We depart in one point: a time too far ahead of ours does not move the clock, so
- * that one node with a wrong date cannot drag the cluster into the future. The data stamped with it is joined all the same,
- * and {@link #next} still overtakes it.
+ * A hybrid logical clock (Kulkarni et al. 2014, figure 5). Its timestamps strictly increase and are never behind the
+ * physical clock or an observed timestamp.
  *
- * <p>Not thread safe: its owner guards it.
+ * <p>It departs from the paper in one respect: a timestamp too far in the future does not advance the clock, so that
+ * one node with a wrong date cannot drag the whole cluster forward. Data with such a timestamp is still merged, and
+ * {@link #next} can still overwrite it.
+ *
+ * <p>Not thread safe; the owner must synchronize access.
  */
 public final class HybridClock {
     private final long maxDriftMillis;
     private HybridTime last = HybridTime.ZERO;
 
     /**
-     * A clock at the beginning of time.
+     * Creates a clock at time zero.
      *
-     * @param maxDriftMillis how far ahead of the physical clock an observed time may be and still be followed
+     * @param maxDriftMillis how far ahead of the physical clock an observed timestamp may be and still advance this
+     *     clock
      */
     public HybridClock(long maxDriftMillis) {
         if (maxDriftMillis < 1) {
@@ -25,7 +28,8 @@ public final class HybridClock {
     }
 
     /**
-     * The time of a write that replaces what was written at {@code replaced}: after it, and after every time given before.
+     * Returns the timestamp for a write that overwrites a value written at {@code replaced}. It is later than both that
+     * timestamp and the clock's previous time.
      */
     public HybridTime next(long physicalMillis, HybridTime replaced) {
         HybridTime physical = HybridTime.ofMillis(physicalMillis);
@@ -33,7 +37,10 @@ public final class HybridClock {
         return last.compareTo(replaced) > 0 ? last : replaced.next();
     }
 
-    /** Follows a time seen in received data; false, and no effect, if it is too far ahead. */
+    /**
+     * Advances the clock to a timestamp from received data. Returns false, and has no effect, if the timestamp exceeds
+     * the maximum drift.
+     */
     public boolean observe(long physicalMillis, HybridTime remoteTime) {
         if (remoteTime.millis() > physicalMillis + maxDriftMillis) {
             return false;

@@ -2,7 +2,7 @@ package dev.muster.crdt.causal;
 
 import java.util.Arrays;
 
-/** Collects intervals of positive numbers in any order, and unites them in linear time. Not thread safe. */
+/** Collects intervals of positive numbers in any order and computes their union in linear time. Not thread safe. */
 final class IntervalCollector {
     private static final int RADIX = 1 << Byte.SIZE;
 
@@ -26,7 +26,10 @@ final class IntervalCollector {
         lasts[size++] = last;
     }
 
-    /** First, last, first, last, ... of the union. It does not depend on which beginning belongs to which end. */
+    /**
+     * Returns the union as a flat array: first, last, first, last, and so on. Starts and ends can be sorted separately,
+     * because the union does not depend on how they are paired.
+     */
     long[] toArray() {
         if (!isSorted) {
             firsts = sort(firsts);
@@ -45,7 +48,7 @@ final class IntervalCollector {
         return length == runs.length ? runs : Arrays.copyOf(runs, length);
     }
 
-    /** By radix sort, unless they are few. */
+    /** Sorts with a radix sort, or with {@code Arrays.sort} if there are few numbers. */
     private long[] sort(long[] numbers) {
         if (size < RADIX) {
             Arrays.sort(numbers, 0, size);

@@ -5,48 +5,54 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one replicated value is found by. The type is part of it, so two nodes that give one name two types at the same time
- * disagree about nothing: both values exist everywhere.
+ * Identifies a replicated value by name and type. Because the type is part of the key, two nodes that concurrently use
+ * one name for different types do not conflict: both values exist on every node.
  *
- * <p>The values in a map are keys of their own, whose names start with that of the map. So they lie side by side in its shard.
+ * <p>Each value in a map has its own key, whose name starts with the map's name. A map's values are therefore adjacent,
+ * and in the same shard.
  *
- * @param name not empty; the names of a map and of a value in it are divided by {@link #DIVIDER}
- * @param type decides how its writes are read
+ * @param name a non-empty name; for a value in a map, the map's name and the field name separated by {@link #DIVIDER}
+ * @param type the CRDT type, which determines how the key's writes are interpreted
  */
 public record Key(String name, Type type) implements Comparable<Key> {
-    /** Number of shards the keys are hashed into. */
+    /** The number of shards into which keys are hashed. */
     public static final int SHARDS = 256;
 
-    /** Comes before every other character, so that nothing lies between the values of a map. */
+    /**
+     * The separator between a map's name and a field name. It sorts before every other character, so no other key can
+     * lie between the values of a map.
+     */
     public static final char DIVIDER = '\0';
 
     private static final Comparator<Key> ORDER = Comparator.comparing(Key::name).thenComparing(Key::type);
 
-    /** The types there are. */
+    /** The CRDT types. */
     public enum Type {
-        /** A counter. */
+        /** A counter that supports increments, decrements and resets. */
         COUNTER(1),
-        /** A set. */
+        /** An add-wins set. */
         SET(2),
-        /** A register. */
+        /** A last-writer-wins register. */
         REGISTER(3),
-        /** The sessions of a presence topic: a set whose elements end with the replica that wrote them. */
+        /**
+         * The sessions of a presence topic: a set whose elements are removed when the replica that wrote them departs.
+         */
         PRESENCE(4),
-        /** A flag in which enabling wins. */
+        /** An enable-wins flag. */
         FLAG(5),
-        /** A flag in which disabling wins. */
+        /** A disable-wins flag. */
         DISABLE_WINS_FLAG(6),
-        /** A register that keeps all values written at the same time. */
+        /** A multi-value register, which keeps all concurrently written values. */
         MULTI_REGISTER(7),
-        /** A set in which a removal wins. */
+        /** A remove-wins set. */
         REMOVE_WINS_SET(8),
-        /** A counter that only goes up. */
+        /** A counter that only increases. */
         GROW_ONLY_COUNTER(9),
-        /** A set without removals. */
+        /** A set that does not support removing elements. */
         GROW_ONLY_SET(10),
         /** A counter that never falls below zero. */
         BOUNDED_COUNTER(11),
-        /** A map; nothing is written to it but to the values in it. */
+        /** A map. Its key has no writes of its own; only the keys nested under it do. */
         MAP(12);
 
         private final int number;
@@ -55,46 +61,56 @@ public record Key(String name, Type type) implements Comparable<Key> {
             this.number = number;
         }
 
-        /** Whether a write can be replaced by its own replica only, so that somebody has to take it over when that is gone. */
+        /**
+         * Returns whether writes of this type are owned by their replica: only that replica updates them, so another
+         * one must take them over after it departs.
+         */
         public boolean isOwned() {
             return this == PRESENCE || isCounter() || this == BOUNDED_COUNTER;
         }
 
-        /** Whether its writes are those of a {@code PNCounter}. */
+        /** Returns whether writes of this type use the format of {@code PNCounter}. */
         public boolean isCounter() {
             return this == COUNTER || this == GROW_ONLY_COUNTER;
         }
 
-        /** The number it has on the wire, the same in every release. */
+        /** Returns the number that identifies this type on the wire. It is the same in every release. */
         public int number() {
             return number;
         }
     }
 
-    /** Checks that there is a name. */
+    /**
+     * Validates the name.
+     *
+     * @throws IllegalArgumentException if it is empty
+     */
     public Key {
         if (name.isEmpty()) {
             throw new IllegalArgumentException("A key's name must not be empty");
         }
     }
 
-    /** A value in the map with this key. */
+    /** Returns the key of a field in the map that this key identifies. */
     public Key in(String field, Type fieldType) {
         return new Key(name + DIVIDER + field, fieldType);
     }
 
-    /** The map that this is a value of; null if it is in none. */
+    /** Returns the key of the enclosing map, or null for a top-level key. */
     public @Nullable Key map() {
         int end = name.lastIndexOf(DIVIDER);
         return end < 0 ? null : new Key(name.substring(0, end), Type.MAP);
     }
 
-    /** The last part of the name: what it is called in its map. */
+    /** Returns the field name within the enclosing map, or the whole name for a top-level key. */
     public String field() {
         return name.substring(name.lastIndexOf(DIVIDER) + 1);
     }
 
-    /** The shard it belongs to, from 0; the same on every node, in every release, and for all types and values of one name. */
+    /**
+     * Returns the key's shard number, from 0 to {@link #SHARDS} - 1. It depends only on the top-level name, and is the
+     * same on every node and in every release.
+     */
     public int shard() {
         int end = name.indexOf(DIVIDER);
         String topLevelName = end < 0 ? name : name.substring(0, end);

@@ -1,13 +1,14 @@
 package dev.muster.crdt.causal;
 
 /**
- * What one write has replaced, directly and through writes that it replaced. A removal is a write that only replaces.
+ * Records the dots that one write replaced, both directly and transitively. A removal is a replacement that has no
+ * write of its own.
  *
- * @param dot the write that replaced the others
- * @param replaced the others, never the write itself
+ * @param dot the dot of the replacing write or removal
+ * @param replaced the dots that it replaced, which never include {@code dot}
  */
 public record Replacement(Dot dot, CausalContext replaced) {
-    /** To look for the replacement with this dot. */
+    /** Returns a placeholder for looking up the replacement with this dot in a sorted tree. */
     static Replacement searchKey(Dot dot) {
         return new Replacement(dot, CausalContext.EMPTY);
     }

@@ -13,18 +13,21 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of all keys of one shard under one causal context; an immutable value. Joining a delta costs the size of the delta
- * times the logarithm of the shard's.
+ * The immutable state of all keys in one CRDT shard, under one shared causal context. Joining a delta takes time
+ * proportional to the size of the delta times the logarithm of the size of the shard.
  *
- * <p>Every mutation is a write with a dot, also a removal, and a delta holds each write together with all it replaced. So the
- * writes in force follow from the dots seen: two shards with equal contexts are equal (the join is that of causal delta CRDTs,
- * Almeida et al. 2018, section 7).
+ * <p>Every mutation has a dot, including a removal, and a delta carries each write together with everything that it
+ * replaced. The observed dots therefore determine the live writes: two shards with equal contexts are equal. The join
+ * is that of causal delta CRDTs (Almeida et al. 2018, section 7).
+ *
+ * <p>Methods that describe a mutation, such as {@link #written} and {@link #removed}, only return a delta. Apply it
+ * with {@link #join}.
  */
 @Pure
 public final class Shard {
     private static final int MAX_REPLACED_RUNS = 1024;
 
-    /** The shard nobody has written to. */
+    /** The shard that has never been written to. */
     public static final Shard EMPTY = new Shard(
             CausalContext.EMPTY,
             SortedTree.empty(Write.BY_DOT),
@@ -36,15 +39,15 @@ public final class Shard {
     private final CausalContext context;
     private final SortedTree<Write> writes;
 
-    /** Those that only their own replica can replace. */
+    /** The subset of live writes that only their own replica can replace; see {@link Key.Type#isOwned}. */
     private final SortedTree<Write> ownedWrites;
 
     private final SortedTree<DotStore> keys;
 
-    /** What some neighbor may not have heard yet. */
+    /** The replacements that some member may not have received yet. */
     private final SortedTree<Replacement> replacements;
 
-    /** Sum over the writes in force. */
+    /** The sum of the hashes of all live writes. */
     private final long fingerprint;
 
     private Shard(
@@ -63,31 +66,36 @@ public final class Shard {
     }
 
     /**
-     * The outcome of a join.
+     * The result of {@link Shard#join}.
      *
-     * @param shard the join
-     * @param changed the keys that have other writes in force than before, in order
+     * @param shard the merged shard
+     * @param changed the keys whose live writes changed, in ascending order
      */
     public record Joined(Shard shard, Set<Key> changed) {}
 
-    /** The dots seen here. */
+    /** Returns all dots that this shard has observed. */
     public CausalContext context() {
         return context;
     }
 
-    /** The writes in force of a key. */
+    /** Returns the live writes of the key, which are empty if the key is unused. */
     public DotStore key(Key key) {
         DotStore none = DotStore.empty(key);
         DotStore found = keys.find(none);
         return found == null ? none : found;
     }
 
-    /** Visits the keys that have writes in force, from this one on, until the visitor returns false. */
+    /**
+     * Passes each key that has live writes to the visitor in ascending order, starting at {@code first}, until the
+     * visitor returns false.
+     */
     public void forEachKeyFrom(Key first, Predicate<DotStore> visitor) {
         keys.forEachFrom(DotStore.empty(first), visitor);
     }
 
-    /** Visits the writes in force with these dots, in the order of the dots, until the visitor returns false. */
+    /**
+     * Passes the live writes that have one of these dots to the visitor in dot order, until the visitor returns false.
+     */
     public void forEachWrite(CausalContext dots, Predicate<Write> visitor) {
         forEachWrite(writes, dots, visitor);
     }
@@ -96,7 +104,10 @@ public final class Shard {
         forEachWithDotIn(dots, writes, Write::searchKey, Write::dot, visitor);
     }
 
-    /** The same for those writes only that nobody but their own replica can replace. */
+    /**
+     * Passes the live writes that have one of these dots and an {@linkplain Key.Type#isOwned owned} type to the
+     * visitor, in dot order.
+     */
     public void forEachOwnedWrite(CausalContext dots, Consumer<Write> visitor) {
         forEachWrite(ownedWrites, dots, write -> {
             visitor.accept(write);
@@ -104,22 +115,29 @@ public final class Shard {
         });
     }
 
-    /** Number of writes in force. */
+    /** Returns the number of live writes. */
     public int size() {
         return writes.size();
     }
 
-    /** Number of replacements kept. */
+    /** Returns the number of replacement records that the shard retains. */
     public int replacementCount() {
         return replacements.size();
     }
 
-    /** A hash that is equal for equal shards, and for others only by a chance that the next salt does not repeat. */
+    /**
+     * Returns a hash that is equal for equal shards. If two different shards collide, they are unlikely to collide
+     * again with another salt.
+     */
     public long hash(long salt) {
         return Fingerprint.of(context.fingerprint(salt), fingerprint);
     }
 
-    /** The delta by which {@code replica} writes to a key, in the place of earlier writes, seen here. */
+    /**
+     * Returns the delta with which {@code replica} writes the content to the key.
+     *
+     * @param replaced the dots of earlier writes in this shard that the new write supersedes
+     */
     public Delta written(long replica, Key key, byte[] content, CausalContext replaced) {
         Dot dot = context.next(replica);
         return new Delta(
@@ -129,8 +147,8 @@ public final class Shard {
     }
 
     /**
-     * The delta by which {@code replica} takes back writes seen here; empty if there are none. Many take several
-     * removals, as each has to fit into a message.
+     * Returns the delta with which {@code replica} removes the writes that have these dots, or an empty delta if there
+     * are no dots. A large set of dots is split into several removals, so that each fits in a message.
      */
     public Delta removed(long replica, CausalContext replaced) {
         List<Replacement> removals = new ArrayList<>();
@@ -141,7 +159,10 @@ public final class Shard {
         return new Delta(List.of(), removals, CausalContext.EMPTY);
     }
 
-    /** The delta of several writes of one replica, each made for the shard as those before it leave it. */
+    /**
+     * Combines several mutations by one replica into a single delta. Each function receives the shard with the
+     * preceding deltas applied.
+     */
     public Delta together(List<Function<Shard, Delta>> mutators) {
         Shard current = this;
         List<Write> allWrites = new ArrayList<>();
@@ -156,8 +177,9 @@ public final class Shard {
     }
 
     /**
-     * These and what they replaced in their turn, so that whoever gets the last write needs none before it. If that has become
-     * too much to carry along, whoever was away for so long finds out by comparing digests.
+     * Adds the dots that the given writes had themselves replaced, so that a receiver of the new write does not need
+     * the intermediate ones. If the result is too large they are omitted, and a member that is that far behind catches
+     * up by comparing digests.
      */
     private CausalContext withTransitivelyReplaced(CausalContext replaced) {
         if (replacements.isEmpty()) {
@@ -172,7 +194,10 @@ public final class Shard {
         return built.runCount() <= MAX_REPLACED_RUNS ? built : replaced;
     }
 
-    /** The least shard above this one and the delta: commutative, associative and idempotent. */
+    /**
+     * Merges the delta into this shard and returns their least upper bound. The operation is commutative, associative
+     * and idempotent.
+     */
     public Joined join(Delta delta) {
         Editor editor = new Editor(this);
         for (Write write : delta.writes()) {
@@ -193,17 +218,18 @@ public final class Shard {
     }
 
     /**
-     * What these dots, all seen here, stand for, as far as it fits: writes in force first, then removals. Empty if all of them
-     * are replaced by writes that everybody has.
+     * Returns a size-limited delta that conveys these dots: live writes first, then removals. The delta is empty if all
+     * dots were replaced by writes that every member already has.
      *
-     * @param maxBytes about how large the delta may be; one write is always taken
+     * @param dots a subset of this shard's context
+     * @param maxBytes the approximate size limit; the first write is included even if it exceeds the limit
      */
     public Delta delta(CausalContext dots, int maxBytes) {
         DeltaPacker packer = new DeltaPacker(this, maxBytes);
         forEachWrite(dots, packer::add);
         forEachReplacement(dots, packer::add);
         if (packer.hasRoom()) {
-            // A dot that was replaced travels with what replaced it, or a reader would miss both.
+            // A replaced dot must be sent together with its replacement, or a reader would see neither value.
             CausalContext rest = dots.subtract(packer.toDelta().context());
             if (!rest.isEmpty()) {
                 replacements.forEach(later -> {
@@ -216,13 +242,16 @@ public final class Shard {
         return packer.toDelta();
     }
 
-    /** Everything, as one delta. */
+    /** Returns the entire state of the shard as one delta. */
     public Delta whole() {
         Delta known = delta(context, Integer.MAX_VALUE);
         return new Delta(known.writes(), known.replacements(), context.subtract(known.context()));
     }
 
-    /** The same shard without the replacements that all who see these dots know of. */
+    /**
+     * Returns this shard without the replacement records that lie entirely within these dots. A member that has
+     * observed the dots no longer needs those records.
+     */
     public Shard withoutReplacementsIn(CausalContext dots) {
         Editor editor = new Editor(this);
         replacements.forEach(replacement -> {
@@ -295,7 +324,7 @@ public final class Shard {
         return text.toString();
     }
 
-    /** A shard in change. */
+    /** A mutable working copy of a shard, used to build its next version. */
     private static final class Editor {
         private final Shard before;
         private final Map<Key, DotStore> changed = new TreeMap<>();

@@ -6,13 +6,17 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * How the writes in force of a shard have changed.
+ * The change in live writes between two versions of a shard.
  *
- * @param added ordered by dot
+ * @param added the writes that became live, ordered by dot
+ * @param removed the dots of the writes that are no longer live
  */
 @Pure
 public record ShardDifference(List<Write> added, CausalContext removed) {
-    /** Of the keys that pass a filter. Costs what has changed, if the one shard was made of the other. */
+    /**
+     * Computes the difference for the keys that match the filter. If one shard was derived from the other, the cost is
+     * proportional to the change.
+     */
     public static ShardDifference between(Shard before, Shard after, Predicate<Key> filter) {
         List<Write> added = new ArrayList<>();
         CausalContext.Builder removed = new CausalContext.Builder();
@@ -32,7 +36,6 @@ public record ShardDifference(List<Write> added, CausalContext removed) {
         return new ShardDifference(added, removed.build());
     }
 
-    /** Whether nothing has changed. */
     public boolean isEmpty() {
         return added.isEmpty() && removed.isEmpty();
     }

@@ -9,11 +9,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable sorted set as a B+ tree, so that a reader keeps its snapshot for free while a writer copies only the path it
- * changes. Wide nodes make it cost five to eight bytes an item beside the item, half as much again if the order has ranks. Balance
- * does not depend on hashes, so no choice of items makes it slow.
+ * An immutable sorted set, implemented as a persistent B+ tree. Readers keep a snapshot at no cost, and a writer copies
+ * only the path that it changes. Wide nodes limit the overhead to five to eight bytes per item, or 50% more if the
+ * order is ranked. Balance does not depend on hashes, so no choice of items can degrade it.
  *
- * @param <T> type of the items; the order must agree with their identity: of two items that compare as equal one replaces the other
+ * @param <T> the type of the items; items that compare as equal are treated as the same item
  */
 public final class SortedTree<T> {
     private static final int MAX_WIDTH = 64;
@@ -29,37 +29,37 @@ public final class SortedTree<T> {
         this.root = root;
     }
 
-    /** A total order of items. */
+    /** A total order of items, optionally with an integer rank that speeds up searches. */
     @FunctionalInterface
     public interface Order<T> extends Comparator<T> {
-        /** Whether {@link #rank} tells items apart. */
+        /** Returns whether this order implements {@link #rank}. */
         default boolean isRanked() {
             return false;
         }
 
         /**
-         * A number that never falls from one item to the next. Nodes keep it, so that a search need not look at items, which are
-         * seldom in the processor's cache, unless their ranks are equal.
+         * Returns a number that never decreases as items increase. Nodes store the ranks inline, so a search
+         * dereferences an item, which is usually a cache miss, only when the ranks are equal.
          */
         default int rank(T item) {
             return 0;
         }
 
-        /** The same as {@code compare} for items whose ranks are equal. */
+        /** Compares two items whose ranks are known to be equal. The result must match {@code compare}. */
         default int compareEqualRanks(T left, T right) {
             return compare(left, right);
         }
     }
 
     /**
-     * A leaf, or an inner node.
+     * A leaf or inner node of the tree.
      *
-     * @param items of a leaf; of an inner node the first item of each child
-     * @param ranks of these items; empty if the order has none
-     * @param children empty in a leaf
-     * @param size number of items in the leaves below
+     * @param items the items of a leaf, or the first item of each child of an inner node
+     * @param ranks the ranks of {@code items}; empty if the order is not ranked
+     * @param children the child nodes; empty for a leaf
+     * @param size the total number of items in this subtree
      */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    @SuppressWarnings("ArrayRecordComponent") // Nodes are never compared with equals.
     record Node(Object[] items, int[] ranks, Node[] children, int size) {
         private static final Node[] NONE = {};
         private static final Node EMPTY = leaf(NO_ITEMS, NO_RANKS);
@@ -77,12 +77,11 @@ public final class SortedTree<T> {
         }
     }
 
-    /** An empty tree with this order. */
     public static <T> SortedTree<T> empty(Order<? super T> order) {
         return new SortedTree<>(order, Node.EMPTY);
     }
 
-    /** The tree of these items, which are in order and all different; cheaper than to add one after the other. */
+    /** Builds a tree from items that are sorted and distinct. This is faster than adding them one at a time. */
     public static <T> SortedTree<T> of(Order<? super T> order, List<T> items) {
         SortedTree<T> tree = empty(order);
         Node[] level = buildLevel(
@@ -102,23 +101,21 @@ public final class SortedTree<T> {
         return parts;
     }
 
-    /** Number of items. */
     public int size() {
         return root.size;
     }
 
-    /** Whether there is no item. */
     public boolean isEmpty() {
         return root.size == 0;
     }
 
-    /** The tree with this item, in the place of an equal one if there is. */
+    /** Returns a tree with the item added, replacing an equal item if there is one. */
     public SortedTree<T> with(T item) {
         Node grown = insert(root, item, order.rank(item));
         return new SortedTree<>(order, grown.width() > MAX_WIDTH ? newInnerNode(split(grown, item)) : grown);
     }
 
-    /** The tree without the item that equals this one. */
+    /** Returns a tree without the item that compares equal to this one. */
     public SortedTree<T> without(T item) {
         if (find(item) == null) {
             return this;
@@ -130,7 +127,7 @@ public final class SortedTree<T> {
         return new SortedTree<>(order, rest);
     }
 
-    /** The item that equals this one; null if there is none. */
+    /** Returns the item that compares equal to the probe, or null if there is none. */
     public @Nullable T find(T probe) {
         Node node = root;
         int rank = order.rank(probe);
@@ -143,7 +140,7 @@ public final class SortedTree<T> {
         }
     }
 
-    /** The last item in order; null if there is none. */
+    /** Returns the greatest item, or null if the tree is empty. */
     public @Nullable T last() {
         Node node = root;
         while (!node.isLeaf()) {
@@ -152,7 +149,7 @@ public final class SortedTree<T> {
         return node.size == 0 ? null : itemAt(node, node.items.length - 1);
     }
 
-    /** In order. */
+    /** Passes each item to the visitor in ascending order. */
     public void forEach(Consumer<? super T> visitor) {
         visit(root, null, 0, item -> {
             visitor.accept(item);
@@ -160,14 +157,18 @@ public final class SortedTree<T> {
         });
     }
 
-    /** In order, from this item or what comes after it, until the visitor returns false. Returns whether it never did. */
+    /**
+     * Passes each item that is not less than {@code first} to the visitor in ascending order, until the visitor returns
+     * false. Returns true if the visitor never returned false.
+     */
     public boolean forEachFrom(T first, Predicate<? super T> visitor) {
         return visit(root, first, order.rank(first), visitor);
     }
 
     /**
-     * Calls the one visitor with the items that only this tree has, the other with those that only the other has, each in order.
-     * Trees that come from each other by some changes share the rest, which is skipped.
+     * Passes the items that only this tree has to {@code onlyInThis}, and those that only the other tree has to
+     * {@code onlyInOther}, in ascending order. Shared subtrees are skipped, so this is cheap if one tree was derived
+     * from the other.
      */
     public void forEachDifference(
             SortedTree<T> other, Consumer<? super T> onlyInThis, Consumer<? super T> onlyInOther) {
@@ -209,7 +210,10 @@ public final class SortedTree<T> {
                 : withChild(node, child, grown);
     }
 
-    /** Items that come in order leave full nodes behind. */
+    /**
+     * Splits an overfull node. If the inserted item is the last one, the left node stays full, so that sequential
+     * inserts produce full nodes.
+     */
     private Node[] split(Node node, Object inserted) {
         int width = node.width();
         int half = node.items[width - 1] == inserted ? width - 1 : width / 2;
@@ -254,7 +258,10 @@ public final class SortedTree<T> {
         return new Node(firstItems, ranks, children, size);
     }
 
-    /** Shares the first items and their ranks with the node, unless the child begins with another item now. */
+    /**
+     * Returns a copy of the node with one child replaced. The item and rank arrays are shared unless the child's first
+     * item changed.
+     */
     private Node withChild(Node node, int index, Node child) {
         Object[] firstItems = node.items;
         int[] ranks = node.ranks;
@@ -294,7 +301,10 @@ public final class SortedTree<T> {
         return searchResult >= 0 ? searchResult : Math.max(0, -(searchResult + 1) - 1);
     }
 
-    /** Where the item is among those of the node, or the complement of where it would be. */
+    /**
+     * Returns the item's index in the node, or {@code -(insertionPoint + 1)} if it is absent, like
+     * {@code Arrays.binarySearch}.
+     */
     private int search(Node node, T probe, int rank) {
         int[] ranks = node.ranks;
         int low = 0;
@@ -321,12 +331,15 @@ public final class SortedTree<T> {
         return cast(node.items[index]);
     }
 
-    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // only items of this type are put in
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // The arrays contain only items of type T.
     static <T> T cast(Object item) {
         return (T) item;
     }
 
-    /** A copy in which the {@code count} elements from {@code index} on are replaced. */
+    /**
+     * Returns a copy of the array in which {@code count} elements, starting at {@code index}, are replaced by
+     * {@code replacement}.
+     */
     private static <E> E[] splice(E[] array, int index, int count, E[] replacement) {
         E[] copy = Arrays.copyOf(array, array.length - count + replacement.length);
         System.arraycopy(replacement, 0, copy, index, replacement.length);

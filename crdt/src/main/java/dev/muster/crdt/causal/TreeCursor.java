@@ -7,16 +7,16 @@ import java.util.Deque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A walk through a {@link SortedTree} that looks into a node only when it has to. */
+/** An in-order cursor over a {@link SortedTree} that expands nodes lazily, so that whole subtrees can be skipped. */
 final class TreeCursor {
-    /** Nodes and items, the next first. */
+    /** A stack of the nodes and items still to visit, with the next one on top. */
     private final Deque<Object> pending = new ArrayDeque<>();
 
     private TreeCursor(Node root) {
         pending.push(root);
     }
 
-    /** Walks through two trees side by side, and skips the nodes that they share. */
+    /** Walks two trees in parallel and reports the items that only one of them has, skipping shared nodes. */
     static <T> void forEachDifference(
             Node left,
             Node right,

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * A write that is in force: nothing has replaced it. What its content means is up to the type of its key. Immutable, and equal
- * to another when the dots are, since a dot is written once.
+ * An immutable write to a key, which is live until a later write replaces or removes it. The key's type defines the
+ * meaning of the content. Two writes are equal if their dots are equal, because each dot is used only once.
  */
 public final class Write {
     static final SortedTree.Order<Write> BY_DOT = Write::compareDots;
@@ -22,7 +22,7 @@ public final class Write {
             return true;
         }
 
-        /** The first four bytes. */
+        /** Ranks a write by the first four bytes of its content. */
         @Override
         public int rank(Write write) {
             return readPaddedInt(write.content, 0) ^ Integer.MIN_VALUE;
@@ -44,12 +44,12 @@ public final class Write {
     private final byte[] content;
 
     /**
-     * The second four bytes of the content, which mostly decide where the first are equal, and spare a look at the content. They take no
-     * room: objects are as large as multiples of eight.
+     * Bytes 4 to 7 of the content. They usually decide a comparison when the ranks are equal, which avoids
+     * dereferencing the array. The field takes no extra memory, because objects are padded to multiples of eight bytes.
      */
     private final int secondFourBytes;
 
-    /** The array is kept, and must not be changed by anyone. */
+    /** Creates a write. The content array is not copied and must not be modified afterward. */
     public Write(Dot dot, Key key, byte[] content) {
         this.replica = dot.replica();
         this.sequence = dot.sequence();
@@ -71,43 +71,45 @@ public final class Write {
         return byReplica != 0 ? byReplica : Long.compare(left.sequence, right.sequence);
     }
 
-    /** To look for the write with this dot. */
+    /** Returns a placeholder for looking up the write with this dot in a sorted tree. */
     static Write searchKey(Dot dot) {
         return new Write(dot, NO_KEY, NO_CONTENT);
     }
 
-    /** To look for the first write with this content. */
+    /** Returns a placeholder that sorts before all writes with this content. */
     static Write searchKey(byte[] content) {
         return new Write(new Dot(Long.MIN_VALUE, 1), NO_KEY, content);
     }
 
-    /** The same write with another instance of its key, so that all writes of a key share one. */
-    @SuppressWarnings("ReferenceEquality") // it is about the instance
+    /**
+     * Returns this write with the given instance of its key, so that all writes of a key share one {@link Key} object.
+     */
+    @SuppressWarnings("ReferenceEquality") // The comparison is deliberately by identity.
     Write withSharedKey(Key shared) {
         return key == shared ? this : new Write(dot(), shared, content);
     }
 
-    /** Its identity. */
+    /** Returns the dot that identifies this write. */
     public Dot dot() {
         return new Dot(replica, sequence);
     }
 
-    /** Who wrote it. */
+    /** Returns the ID of the replica that made this write. */
     public long replica() {
         return replica;
     }
 
-    /** The how-manieth of its replica's writes to the shard it was. */
+    /** Returns the position of this write among its replica's writes to the shard, starting at 1. */
     public long sequence() {
         return sequence;
     }
 
-    /** A 64-bit hash of the dot, the same on every node. */
+    /** Returns a 64-bit hash of the dot, which is the same on every node. */
     public long hash() {
         return Fingerprint.of(replica, sequence);
     }
 
-    /** What was written to. */
+    /** Returns the key that was written to. */
     public Key key() {
         return key;
     }
@@ -116,7 +118,7 @@ public final class Write {
         return secondFourBytes == other.secondFourBytes && Arrays.equals(content, other.content);
     }
 
-    /** What was written; not to be changed. */
+    /** Returns the written bytes. The array is not copied and must not be modified. */
     public byte[] content() {
         return content;
     }

@@ -11,25 +11,24 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Which keys are durable: those whose names begin with one of these. Presence never is. */
+/** The name prefixes that select the durable keys. Presence keys are never durable. */
 @Pure
 public record DurableKeyPrefixes(SortedSet<String> all) {
-    /** No key is durable. */
+    /** The empty set of prefixes, with which no key is durable. */
     public static final DurableKeyPrefixes NONE = new DurableKeyPrefixes(new TreeSet<>());
 
     static final int MAX_PREFIX_BYTES = 128;
     private static final int MAX_PREFIXES = 64;
     private static final String ROLE_PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "durable:";
 
-    /** Copies the set. */
     public DurableKeyPrefixes {
         all = Collections.unmodifiableSortedSet(new TreeSet<>(all));
     }
 
     /**
-     * As a user has written them: each may end in a star, which alone stands for all keys.
+     * Parses the prefixes from a user's configuration. Each may end in {@code *}, and {@code *} alone matches all keys.
      *
-     * @throws IllegalArgumentException if there are too many, or one cannot be the beginning of a key
+     * @throws IllegalArgumentException if there are too many prefixes, or one is not a valid start of a key
      */
     public static DurableKeyPrefixes parse(String settingName, List<String> patterns) {
         if (patterns.size() > MAX_PREFIXES) {
@@ -51,7 +50,7 @@ public record DurableKeyPrefixes(SortedSet<String> all) {
         return new DurableKeyPrefixes(all);
     }
 
-    /** Those of a member with these roles. */
+    /** Extracts the prefixes that a member advertises in its cluster roles. */
     public static DurableKeyPrefixes fromRoles(Collection<String> roles) {
         return new DurableKeyPrefixes(roles.stream()
                 .filter(role -> role.startsWith(ROLE_PREFIX))
@@ -59,17 +58,15 @@ public record DurableKeyPrefixes(SortedSet<String> all) {
                 .collect(Collectors.toCollection(TreeSet::new)));
     }
 
-    /** The roles by which a member tells them to the others. */
+    /** Returns the cluster roles with which a member advertises these prefixes. */
     public List<String> toRoles() {
         return all.stream().map(prefix -> ROLE_PREFIX + prefix).toList();
     }
 
-    /** Whether no key is durable. */
     public boolean isEmpty() {
         return all.isEmpty();
     }
 
-    /** These and the others. */
     public DurableKeyPrefixes union(DurableKeyPrefixes others) {
         SortedSet<String> both = new TreeSet<>(all);
         return both.addAll(others.all) ? new DurableKeyPrefixes(both) : this;

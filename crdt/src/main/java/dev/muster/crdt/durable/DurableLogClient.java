@@ -10,7 +10,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** Reads a log and stores commits in it, away from the thread of the replicator, and says when that fails. Thread safe. */
+/**
+ * Reads the durable log and stores commits in it without using the replicator's thread, and logs failures. Thread safe.
+ */
 public final class DurableLogClient {
     private static final Logger LOG = OneLineLogger.of(DurableLogClient.class);
 
@@ -19,13 +21,13 @@ public final class DurableLogClient {
     private final CompletableFuture<Void> corruption = new CompletableFuture<>();
     private volatile @Nullable String lastFailure;
 
-    /** Encodes and decodes with the executor. */
+    /** Creates a client that encodes and decodes records on the executor. */
     public DurableLogClient(DurableLog log, Executor executor) {
         this.log = log;
         this.executor = executor;
     }
 
-    /** Takes the fence, and replays the log. */
+    /** Acquires the log's fence and replays its records. */
     public CompletionStage<ReplayedLog> open() {
         return CompletableFuture.completedFuture(log)
                 .thenComposeAsync(DurableLog::open, executor)
@@ -37,7 +39,7 @@ public final class DurableLogClient {
                 });
     }
 
-    /** Appends the records one after the other, and deletes those that a snapshot replaces. */
+    /** Appends the commit's records in sequence. If the commit is a snapshot, all earlier records are then deleted. */
     public CompletionStage<Void> storeCommit(LogCommit commit) {
         CompletionStage<Void> stored = CompletableFuture.completedFuture(null);
         for (int next = 0; next < commit.recordCount(); next++) {
@@ -57,12 +59,18 @@ public final class DurableLogClient {
         });
     }
 
-    /** Fails once the log has turned out to be unreadable, which waiting does not mend; never ends otherwise. */
+    /**
+     * Returns a stage that fails if the log turns out to be undecodable, which retrying cannot fix. Otherwise it never
+     * completes.
+     */
     public CompletionStage<Void> corruption() {
         return corruption;
     }
 
-    /** Why this node's last attempt failed, if it did. */
+    /**
+     * Returns a description of this node's last failed log operation, or empty if there was none or a commit has
+     * succeeded since.
+     */
     public Optional<String> lastFailure() {
         return Optional.ofNullable(lastFailure);
     }

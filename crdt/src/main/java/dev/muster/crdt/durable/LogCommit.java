@@ -11,14 +11,20 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Records that count together or not at all: a snapshot of the durable keys, or what has changed since the last commit. */
+/**
+ * A group of log records that take effect atomically: either a snapshot of the durable keys, or the changes since the
+ * previous commit.
+ */
 @Pure
 public final class LogCommit {
-    /** A record ends with the part that takes it beyond this, and a part with such a write. So each stays below 512 KiB. */
+    /**
+     * A record is closed once a part takes it past this size, and a part once a write does. This keeps every record
+     * below 512 KiB.
+     */
     private static final int TARGET_RECORD_BYTES = 64 << 10;
 
     private static final int MAX_RUNS_PER_PART = 2048;
-    /** About what a store needs for a record beside its content. */
+    /** The approximate space that a store needs for a record in addition to its content. */
     private static final int ROW_OVERHEAD_BYTES = 128;
 
     private final DurableKeyPrefixes snapshotPrefixes;
@@ -27,7 +33,7 @@ public final class LogCommit {
     private long bytes = ROW_OVERHEAD_BYTES;
     private long lastRecordBytes;
 
-    /** Without prefixes it is no snapshot. */
+    /** Creates a snapshot of the keys with these prefixes, or an incremental commit if there are no prefixes. */
     LogCommit(DurableKeyPrefixes snapshotPrefixes) {
         this.snapshotPrefixes = snapshotPrefixes;
         records.add(new ArrayList<>());
@@ -70,24 +76,23 @@ public final class LogCommit {
         bytes += size;
     }
 
-    /** Whether the records before it may go once it is stored. */
+    /** Returns whether this is a snapshot, in which case all earlier records can be deleted once it is stored. */
     public boolean isSnapshot() {
         return !snapshotPrefixes.isEmpty();
     }
 
-    /** How many records it has. */
     public int recordCount() {
         return records.size();
     }
 
-    /** The bytes of one of them, from 0; for any thread. */
+    /** Encodes the record at this zero-based index. Can be called from any thread. */
     public byte[] encodeRecord(int index) {
         return new LogRecord(
                         isSnapshot() && index == 0, index == recordCount() - 1, snapshotPrefixes, records.get(index))
                 .encode();
     }
 
-    /** By shard: the dots whose effect on durable keys is stored with it. */
+    /** Returns, for each shard, the dots whose effect on durable keys is in the log once this commit is stored. */
     public SortedMap<Integer, CausalContext> contexts() {
         return Collections.unmodifiableSortedMap(contexts);
     }

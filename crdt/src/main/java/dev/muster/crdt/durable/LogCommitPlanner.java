@@ -11,24 +11,28 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the commits for a log that was just opened: a snapshot, then changes, and another snapshot when the changes have outgrown it. Nothing
- * is queued: a commit is the difference between two states of the shards. Each must be stored before the next is made.
+ * Produces the commits for a newly opened log: first a snapshot, then incremental changes, and a new snapshot whenever
+ * the changes have grown larger than the last one. Nothing is queued, because each commit is computed as the difference
+ * between two states of the shards. A commit must be stored before the next one is requested.
  *
- * <p>Not thread safe: the replicator owns it.
+ * <p>Not thread safe; only the replicator uses it.
  */
 @Pure
 public final class LogCommitPlanner {
-    /** So much may follow the smallest snapshot. */
+    /** The volume of changes that may follow a snapshot, however small the snapshot is. */
     private static final int MIN_BYTES_BETWEEN_SNAPSHOTS = 1 << 20;
 
     private final Keyspace keyspace;
     private final Shard[] lastCompared = new Shard[Key.SHARDS];
     private final CausalContext[] storedContexts = new CausalContext[Key.SHARDS];
     private DurableKeyPrefixes prefixes;
-    /** How much may be added before the next snapshot. */
+    /** The number of bytes that can still be appended before the next snapshot is due. */
     private long bytesUntilSnapshot;
 
-    /** Keys that the log had stay durable, whatever the members say: a wrong setting deletes nothing. */
+    /**
+     * Creates a planner for a replayed log. Prefixes found in the log stay durable even if no member configures them,
+     * so a misconfiguration cannot delete data.
+     */
     public LogCommitPlanner(Keyspace keyspace, ReplayedLog replayed) {
         this.keyspace = keyspace;
         this.prefixes = replayed.prefixes();
@@ -36,9 +40,9 @@ public final class LogCommitPlanner {
     }
 
     /**
-     * What is to be stored now; null if nothing.
+     * Returns the next commit to store, or null if there is nothing to store.
      *
-     * @param awaitedShards shards whose dots are to be stored even if no durable key has changed
+     * @param awaitedShards the shards whose dots must be stored even if no durable key has changed
      */
     public @Nullable LogCommit nextCommit(DurableKeyPrefixes requiredPrefixes, Set<Integer> awaitedShards) {
         boolean isSnapshot = bytesUntilSnapshot <= 0 || !coversPrefixes(requiredPrefixes);
@@ -60,7 +64,7 @@ public final class LogCommitPlanner {
         return commit.contexts().isEmpty() ? null : commit;
     }
 
-    /** The last commit is in the store. */
+    /** Records that the most recent commit was stored. */
     public void onCommitted(LogCommit commit) {
         commit.contexts().forEach((shardNumber, context) -> storedContexts[shardNumber] = context);
         prefixes = prefixes.union(commit.snapshotPrefixes());
@@ -69,12 +73,12 @@ public final class LogCommitPlanner {
                 : bytesUntilSnapshot - commit.sizeBytes();
     }
 
-    /** Whether the log has the keys with these prefixes. */
+    /** Returns whether the log already stores the keys with these prefixes. */
     public boolean coversPrefixes(DurableKeyPrefixes requiredPrefixes) {
         return prefixes.containsAll(requiredPrefixes);
     }
 
-    /** The dots of a shard whose effect on these keys is in the log. */
+    /** Returns the dots of the shard whose effect on durable keys is in the log. */
     public CausalContext storedContext(int shard) {
         return storedContexts[shard];
     }

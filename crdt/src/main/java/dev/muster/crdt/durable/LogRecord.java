@@ -12,21 +12,22 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * One record of the log, in the stored format 1.
+ * One record of the durable log, in storage format version 1.
  *
- * @param beginsSnapshot whether nothing before it counts, once its commit is whole
- * @param endsCommit whether its commit is whole with it
- * @param prefixes of the keys that a snapshot has; none in the changes that follow it
+ * @param beginsSnapshot whether this is the first record of a snapshot, which supersedes all earlier records once its
+ *     commit is complete
+ * @param endsCommit whether this is the last record of its commit
+ * @param prefixes the key prefixes that a snapshot covers; empty in incremental commits
  */
 record LogRecord(boolean beginsSnapshot, boolean endsCommit, DurableKeyPrefixes prefixes, List<Part> parts) {
     private static final int VERSION = 1;
     private static final long NO_SENDER = 0;
 
     /**
-     * Some of what has changed in a shard.
+     * A portion of the changes to one shard.
      *
-     * @param change the durable writes that have come, and as dead those that have gone
-     * @param seen dots that the writer has seen since, of any key
+     * @param change the new writes to durable keys, with the removed writes as its dead dots
+     * @param seen the dots, of any key, that the log writer has observed since its previous commit
      */
     record Part(int shard, Delta change, CausalContext seen) {
         long sizeBytes() {

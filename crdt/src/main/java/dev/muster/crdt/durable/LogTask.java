@@ -1,11 +1,14 @@
 package dev.muster.crdt.durable;
 
-/** What a replicator wants done with the log. It wants nothing else until it has heard how that ended. */
+/**
+ * A log operation that the replicator requests from its actor. The replicator requests no further operation until it
+ * has received the result.
+ */
 public sealed interface LogTask {
-    /** Calls the method of the handler that is for it. */
+    /** Calls the handler method for this kind of task. */
     void dispatchTo(Handler handler);
 
-    /** Take the fence, and read all. */
+    /** Acquires the log's fence and reads all records. */
     record Open() implements LogTask {
         @Override
         public void dispatchTo(Handler handler) {
@@ -13,7 +16,7 @@ public sealed interface LogTask {
         }
     }
 
-    /** Store a commit. */
+    /** Appends a commit to the log. */
     record Append(LogCommit commit) implements LogTask {
         @Override
         public void dispatchTo(Handler handler) {
@@ -21,7 +24,7 @@ public sealed interface LogTask {
         }
     }
 
-    /** One method for each kind of task. */
+    /** Performs log tasks, with one method for each kind. */
     interface Handler {
         void openLog();
 

@@ -16,8 +16,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a log says: the durable writes that were in force at its writer, and all dots that the writer had seen. It tells nothing about other
- * keys, though they share these dots.
+ * The state obtained by replaying the durable log: the writes to durable keys that were live at the log's writer, and
+ * all dots that the writer had observed. It has no information about non-durable keys, although the dots cover their
+ * writes too.
  */
 @Pure
 public final class ReplayedLog {
@@ -32,9 +33,10 @@ public final class ReplayedLog {
     private ReplayedLog() {}
 
     /**
-     * Replays a log. A commit that was cut short is left out; it stands at the end, or before the snapshot of the next writer.
+     * Replays the records of a log. An incomplete commit is skipped; one can occur only at the end of the log or just
+     * before the next writer's snapshot.
      *
-     * @throws MalformedFrameException if a record is damaged, or of a later format
+     * @throws MalformedFrameException if a record is corrupt or has a newer format
      */
     public static ReplayedLog replay(List<byte[]> records) {
         ReplayedLog state = new ReplayedLog();
@@ -76,7 +78,10 @@ public final class ReplayedLog {
         return prefixes;
     }
 
-    /** Whether all that the log has seen and this node has not is of replicas that are no members. */
+    /**
+     * Returns whether all dots that the log has and this node lacks were written by replicas that are no longer
+     * members.
+     */
     public boolean isAheadOnlyForDepartedReplicas(Keyspace keyspace, Collection<Long> members) {
         return shards.entrySet().stream()
                 .allMatch(part ->
@@ -90,11 +95,12 @@ public final class ReplayedLog {
     }
 
     /**
-     * Adds the writes that this node has not seen, and removes those that the log has seen go. Unseen dots without a write count as dead from
-     * now on, so no other member may have any of them.
+     * Merges the log into the keyspace: adds the writes that this node has not observed, and removes those that the log
+     * records as removed. Unobserved dots that have no write in the log are treated as dead from now on, so no other
+     * member may hold a live write with such a dot.
      *
-     * @param replica who signs the removals, which need a dot to reach the others
-     * @return by shard: the dots that are new here, without those of the removals
+     * @param replica the replica that issues the removals, which need a dot of their own to be replicated
+     * @return the dots that were new to this node, by shard, excluding those of the removals
      */
     public SortedMap<Integer, CausalContext> mergeInto(Keyspace keyspace, long replica) {
         SortedMap<Integer, CausalContext> newDots = new TreeMap<>();
@@ -110,7 +116,7 @@ public final class ReplayedLog {
                 return true;
             });
             CausalContext removed = removedDots.build();
-            // One join, so that no reader sees a total beside the one that has taken it over.
+            // Use a single join, so that no reader sees a counter total together with the total that took it over.
             keyspace.join(
                     shardNumber,
                     new Delta(

@@ -1,4 +1,7 @@
-/** Replicated data in a store: a log of a snapshot and the changes since, and how it is merged into a cluster. */
+/**
+ * Durable storage of replicated data: a log that holds a snapshot and the changes since then, and the logic that merges
+ * the log back into a cluster.
+ */
 @NullMarked
 package dev.muster.crdt.durable;
 

@@ -7,7 +7,7 @@ import java.util.ServiceLoader;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The elements that {@link Element#of} derives from classes. Thread safe. */
+/** Creates and caches the codecs that {@link Element#of} derives from classes. Thread safe. */
 public final class DerivedElements {
     private static final ClassValue<Element<?>> CACHE = new ClassValue<>() {
         @Override
@@ -16,7 +16,7 @@ public final class DerivedElements {
         }
     };
 
-    /** Marks an element as derived. */
+    /** A wrapper whose type marks a codec as derived. */
     private record DerivedDecoder<T>(Function<byte[], T> decode) implements Function<byte[], T> {
         @Override
         public T apply(byte[] bytes) {
@@ -26,18 +26,21 @@ public final class DerivedElements {
 
     private DerivedElements() {}
 
-    /** The element for a class, which is derived once. */
-    @SuppressWarnings("unchecked") // it was derived from this class
+    /** Returns the codec for the class, deriving it on first use. */
+    @SuppressWarnings("unchecked") // The cached codec was derived from this class.
     public static <T> Element<T> forClass(Class<T> type) {
         return (Element<T>) CACHE.get(type);
     }
 
-    /** Whether a value may have several encodings, because releases with different components wrote it. */
+    /**
+     * Returns whether the codec was derived from a class. With such a codec, one value can have several stored
+     * encodings, written by releases with different record components.
+     */
     public static boolean isDerived(Element<?> element) {
         return element.decode() instanceof DerivedDecoder<?>;
     }
 
-    /** The stored encodings that this release decodes as {@code value}. */
+    /** Returns the stored encodings that this release decodes to {@code value}. */
     public static <T> List<byte[]> findStoredEncodings(
             T value, Element<T> element, Consumer<Consumer<byte[]>> forEachStored) {
         List<byte[]> matches = new ArrayList<>();

@@ -2,7 +2,10 @@ package dev.muster.crdt.element;
 
 import dev.muster.crdt.Element;
 
-/** The service behind {@link Element#of}. The runtime module provides it, because this module does not depend on the codec of entities. */
+/**
+ * The service provider interface behind {@link Element#of}. The runtime module implements it, because this module does
+ * not depend on the entity codec.
+ */
 public interface ElementFactory {
     /**
      * Creates a canonical encoding for a class.

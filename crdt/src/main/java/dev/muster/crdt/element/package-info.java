@@ -1,4 +1,4 @@
-/** Connects replicated data to the encoding of records, which another module implements. */
+/** Derives element codecs from classes, using a record encoding that another module provides. */
 @NullMarked
 package dev.muster.crdt.element;
 

@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 
 /**
- * Calls one subscriber, serially, some time after each signal; signals that come before the call are joined into one, so a
- * slow subscriber costs nobody memory.
+ * Runs a subscriber's callback asynchronously and serially after each signal. Signals that arrive before the callback
+ * starts are coalesced, so a slow subscriber does not build up a queue.
  */
 public final class CoalescingNotifier implements Runnable {
     private static final Logger LOG = OneLineLogger.of(CoalescingNotifier.class);
@@ -19,7 +19,7 @@ public final class CoalescingNotifier implements Runnable {
     private enum State {
         IDLE,
         SIGNALED,
-        /** In a call, or in the pause after it. */
+        /** The callback is running, or the interval after it has not elapsed yet. */
         BUSY
     }
 
@@ -29,12 +29,12 @@ public final class CoalescingNotifier implements Runnable {
     private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
     private volatile boolean isClosed;
 
-    /** One that makes no pause between calls. */
+    /** Creates a notifier with no minimum interval between calls. */
     public CoalescingNotifier(Executor executor, Runnable callback) {
         this(executor, Duration.ZERO, callback);
     }
 
-    /** One that lets an interval pass between the end of a call and the next. */
+    /** Creates a notifier that waits for the interval between the end of one call and the start of the next. */
     public CoalescingNotifier(Executor executor, Duration interval, Runnable callback) {
         this.executor = executor;
         this.afterInterval = delayedExecutor(interval);
@@ -50,7 +50,10 @@ public final class CoalescingNotifier implements Runnable {
                         Runnable::run);
     }
 
-    /** While a call is due anyway this only reads, so threads that count do not wait for each other. */
+    /**
+     * Requests a call. If one is already pending, this method only reads the state, so threads that update a counter do
+     * not contend.
+     */
     public void signal() {
         if (!isClosed && state.get() != State.SIGNALED && state.getAndSet(State.SIGNALED) == State.IDLE) {
             schedule();
@@ -68,10 +71,11 @@ public final class CoalescingNotifier implements Runnable {
             if (!isClosed) {
                 callback.run();
             }
-        } catch (Exception failure) { // Kotlin code throws checked exceptions undeclared
+        } catch (Exception failure) { // Kotlin code can throw checked exceptions without declaring them.
             LOG.warn("A subscriber to replicated data threw an exception; it remains subscribed", failure);
         } finally {
-            // Also after an Error, or no later signal would ever be the first.
+            // This must also run after an Error, or the state would stay BUSY and no later signal would schedule a
+            // call.
             afterInterval.execute(() -> {
                 if (!state.compareAndSet(State.BUSY, State.IDLE)) {
                     schedule();
@@ -84,7 +88,7 @@ public final class CoalescingNotifier implements Runnable {
         try {
             executor.execute(this);
         } catch (RejectedExecutionException stopped) {
-            // The actor system has terminated, so there is nobody left to tell.
+            // The actor system has terminated, so no further calls can be delivered.
             isClosed = true;
         }
     }

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /**
- * A counter in use. Additions go to a striped sum and become a write of the shard only when they are flushed, so that threads that
- * count do not wait for each other.
+ * The slot of a counter. Additions accumulate in a {@link LongAdder} and are written to the shard only on a flush, so
+ * concurrent callers do not contend.
  */
 public final class CounterSlot extends KeySlot {
     private final long replica;
@@ -18,10 +18,10 @@ public final class CounterSlot extends KeySlot {
     private final LongAdder localSum = new LongAdder();
     private volatile boolean isDirty;
 
-    /** As much of the sum as is in the shard; guarded by the shard's lock. */
+    /** The part of the local sum that has been written to the shard. Guarded by the shard's lock. */
     private long flushedSum;
 
-    /** The value in the shard without that. */
+    /** The counter's value in the shard, minus the flushed part of the local sum. */
     private volatile long baseValue;
 
     public CounterSlot(Key key, Set<KeySlot> watchedSlots, long replica, Consumer<CounterSlot> dirtyQueue) {
@@ -40,7 +40,10 @@ public final class CounterSlot extends KeySlot {
         }
     }
 
-    /** Only what is queued is seen to be dirty, so that whoever does not queue it can rely on the next flush. */
+    /**
+     * Enqueues the slot before it sets the flag, so that a thread that sees the flag can rely on the next flush to
+     * include its addition.
+     */
     private synchronized void markDirty() {
         if (!isDirty) {
             dirtyQueue.accept(this);
@@ -52,7 +55,7 @@ public final class CounterSlot extends KeySlot {
         isDirty = false;
     }
 
-    /** Whether something was added that may not be in the shard yet. */
+    /** Returns whether there may be additions that are not in the shard yet. */
     boolean isDirty() {
         return isDirty;
     }
@@ -61,7 +64,7 @@ public final class CounterSlot extends KeySlot {
         return baseValue + localSum.sum();
     }
 
-    /** The delta of what was added since the last time. Called under the shard's lock. */
+    /** Returns the delta for the additions since the previous call. The caller must hold the shard's lock. */
     Delta drainToDelta(Shard shard) {
         markClean();
         long sum = localSum.sum();

@@ -36,17 +36,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All shards of this node, shared by the handles, which write from any thread, and the replicator actor. Reads are wait-free on
- * immutable shards; writers to one shard exclude each other for the length of one join.
+ * Holds all CRDT shards of this node. It is shared by the handles, which write from any thread, and the replicator
+ * actor.
+ *
+ * <p>Shards are immutable, so reads are wait-free. Writers to the same shard take a lock for the duration of one join.
+ * Listeners are signaled after the lock is released.
  */
 public final class CrdtStore implements Keyspace {
     public static final int MAX_KEY_BYTES = 1 << 10;
     public static final int MAX_ELEMENT_BYTES = 64 << 10;
 
-    /** In nanoseconds, added to any time of this process, it is still a number. */
+    /** The limit for user-supplied durations, which keeps nanosecond deadlines from overflowing. */
     private static final int MAX_DURATION_DAYS = 100;
 
-    /** Of a key that is too large, the error shows so much. */
+    /** The number of characters of an oversized key that the error message shows. */
     private static final int KEY_CHARACTERS_IN_ERROR = 32;
 
     private final long replica;
@@ -55,24 +58,27 @@ public final class CrdtStore implements Keyspace {
     private final List<ShardHolder> holders = new ArrayList<>();
     private final WeakValueMap<Key, KeySlot> slots = new WeakValueMap<>();
 
-    /** The slots that somebody watches, who need not hold them. */
+    /** Strong references to the slots that have listeners, because subscribers need not keep their handles. */
     private final Set<KeySlot> watchedSlots = ConcurrentHashMap.newKeySet();
 
     private final Queue<CounterSlot> dirtyCounters = new ConcurrentLinkedQueue<>();
     private volatile @Nullable SettledReplicas settled;
 
-    /** Where one shard is. */
+    /** The current state of one shard, with its lock. */
     private static final class ShardHolder {
-        /** Written under the lock, read without. */
+        /** Written under the lock and read without it. */
         private volatile Shard shard = Shard.EMPTY;
 
-        /** Whether this node has written to it since the last flush. */
+        /** Whether this node has written to the shard since the last flush. */
         private volatile boolean isDirty;
 
-        /** Fair, for the sake of those who wait while something takes many steps. */
+        /** The lock is fair, so that waiting threads can run between the steps of a large operation. */
         private final ReentrantLock lock = new ReentrantLock(true);
 
-        /** Goes before those who wait if the lock is free, which is much faster when threads contend. */
+        /**
+         * Runs the action under the lock. It barges ahead of queued threads if the lock is free, which is much faster
+         * under contention.
+         */
         <T> T withLock(Supplier<T> action) {
             if (!lock.tryLock()) {
                 lock.lock();
@@ -84,8 +90,8 @@ public final class CrdtStore implements Keyspace {
             }
         }
 
-        /** Returns when all who wait now have had their turn. */
-        @SuppressWarnings("LockNotBeforeTry") // nothing is done while it is held
+        /** Returns once all threads that are currently waiting for the lock have had their turn. */
+        @SuppressWarnings("LockNotBeforeTry") // No code runs while the lock is held.
         void yieldToWaiters() {
             lock.lock();
             lock.unlock();
@@ -93,10 +99,10 @@ public final class CrdtStore implements Keyspace {
     }
 
     /**
-     * An empty store.
+     * Creates an empty store.
      *
-     * @param replica uid of this node's incarnation
-     * @param clock owned by this store from now on
+     * @param replica the uid of this node's incarnation
+     * @param clock the clock for register timestamps, which must not be used elsewhere afterward
      */
     public CrdtStore(long replica, HybridClock clock, LongSupplier wallMillis) {
         this.replica = replica;
@@ -111,7 +117,10 @@ public final class CrdtStore implements Keyspace {
         return replica;
     }
 
-    /** The slot of a key, the same for all who hold it; a counter's is a {@link CounterSlot}. */
+    /**
+     * Returns the key's slot, creating it if needed. All handles on a key share one slot, which is a
+     * {@link CounterSlot} for counters.
+     */
     public KeySlot slot(Key key) {
         KeySlot found = slots.get(key);
         return found != null ? found : createSlot(key);
@@ -150,12 +159,15 @@ public final class CrdtStore implements Keyspace {
                 || (slots.get(key) instanceof CounterSlot counter && counter.isDirty());
     }
 
-    /** Deletes a value as far as it is seen here. */
+    /** Deletes a value by removing all its writes that this node has observed. */
     public void delete(Key key) {
         delete(key.shard(), shard -> ValueDeletion.ofKey(shard, key));
     }
 
-    /** Deletes what is found in a shard now. The search takes no lock, and others write between the steps. */
+    /**
+     * Deletes the values that the planner selects from the shard's current state. Planning takes no lock, and other
+     * threads can write between the steps.
+     */
     public void delete(int shardNumber, Function<Shard, ValueDeletion> planner) {
         flushCounters();
         for (Function<Shard, Delta> step : planner.apply(shard(shardNumber)).toSteps(replica)) {
@@ -164,7 +176,7 @@ public final class CrdtStore implements Keyspace {
         }
     }
 
-    /** Ends the presence sessions of this node. */
+    /** Removes all presence sessions that joined on this node. */
     public void removeLocalPresenceSessions() {
         for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
             write(shardNumber, shard -> {
@@ -179,16 +191,19 @@ public final class CrdtStore implements Keyspace {
         }
     }
 
-    /** Takes back what was counted, as far as it is seen here. */
+    /** Undoes all additions to the counter that this node has observed. */
     public void resetCounter(CounterSlot slot) {
         flushCounters();
         write(slot.shardNumber(), shard -> PNCounter.in(shard, slot.key()).reset(replica));
     }
 
-    /** Returns when all that was counted before the call is in the shards, whoever puts it there. */
+    /**
+     * Ensures that all counter additions made before this call are in the shards, whether this thread or another one
+     * writes them.
+     */
     private void flushCounters() {
         synchronized (dirtyCounters) {
-            // Not until the queue is empty: a hot counter is back in it before its write has ended.
+            // Do not loop until the queue is empty: a busy counter is enqueued again before its write finishes.
             for (int remaining = dirtyCounters.size(); remaining > 0; remaining--) {
                 CounterSlot slot = dirtyCounters.remove();
                 write(slot.shardNumber(), slot::drainToDelta);
@@ -196,20 +211,22 @@ public final class CrdtStore implements Keyspace {
         }
     }
 
-    /** Whether this node has ever written or counted. */
+    /** Returns whether this node has ever written, including counter additions that were not flushed yet. */
     public boolean hasWritten() {
         flushCounters();
         return holders.stream().anyMatch(holder -> holder.shard.context().last(replica) > 0);
     }
 
-    /** The time of a write over a register written at {@code replaced}. */
+    /** Returns the timestamp for a write that overwrites a register value written at {@code replaced}. */
     public HybridTime nextTimestampAfter(HybridTime replaced) {
         synchronized (clock) {
             return clock.next(wallMillis.getAsLong(), replaced);
         }
     }
 
-    /** Makes writes of what was counted, and tells which shards this node wrote to since the last time. */
+    /**
+     * Flushes pending counter additions, then reports each shard that this node has written to since the previous call.
+     */
     public void drainDirtyShards(IntConsumer onDirtyShard) {
         flushCounters();
         for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
@@ -267,26 +284,32 @@ public final class CrdtStore implements Keyspace {
         settled = settledReplicas;
     }
 
-    /** Replicas that are gone, and of which all members have seen the same. */
+    /** Returns the departed replicas about which all members are in sync; see {@link SettledReplicas}. */
     public SortedSet<Long> settledReplicaIds() {
         SettledReplicas settledNow = settled;
         return settledNow == null ? Collections.emptySortedSet() : settledNow.replicas();
     }
 
-    /** Covers what this node has seen of a key, and what was counted but not flushed yet, also in a map. */
+    /**
+     * Creates a session token that covers this node's view of the key. Pending counter additions, including those in
+     * maps, are flushed first so that the token covers them.
+     */
     public SessionToken createToken(KeySlot slot) {
         flushCounters();
         Shard now = shard(slot.shardNumber());
         SettledReplicas settledNow = settled;
         CausalContext seen = settledNow == null ? now.context() : now.context().without(settledNow.replicas());
-        // What is in a map has keys of its own, so nothing here tells whether it has changed.
+        // A map's values have their own keys, so the hash of the map's key does not reflect changes to them.
         boolean isMap = slot.key().type() == Key.Type.MAP;
         return new SessionToken(
                 new TreeMap<>(Map.of(slot.shardNumber(), seen.filled())),
                 isMap ? 0 : now.key(slot.key()).hash());
     }
 
-    /** What of a token this node lacks, by whole shards; {@link SessionToken#NONE} if nothing. It may have all without knowing it yet. */
+    /**
+     * Returns the shards of the token for which this node lacks writes, or {@link SessionToken#NONE} if there are none.
+     * Until the node has synchronized with all members, it conservatively returns the whole token.
+     */
     public SessionToken missingPartOf(SessionToken token) {
         SettledReplicas settledNow = settled;
         if (settledNow == null) {
@@ -300,7 +323,7 @@ public final class CrdtStore implements Keyspace {
         return missing.isEmpty() ? SessionToken.NONE : new SessionToken(missing, 0);
     }
 
-    /** Calls everybody who watches a key, whether it has changed or not. */
+    /** Signals the listeners of all keys, whether or not their values have changed. */
     public void signalAllListeners() {
         watchedSlots.forEach(KeySlot::signalListeners);
     }
@@ -328,7 +351,7 @@ public final class CrdtStore implements Keyspace {
         }
     }
 
-    /** A key given by a user, of a value in a map or in none. */
+    /** Validates a user-supplied name and returns its key, nested in {@code map} unless that is null. */
     public static Key requireValidKey(@Nullable Key map, String name, Key.Type type) {
         requireValidKey(name);
         Key key = map == null ? new Key(name, type) : map.in(name, type);
@@ -339,7 +362,7 @@ public final class CrdtStore implements Keyspace {
         return key;
     }
 
-    /** Text that may name something. */
+    /** Validates that a user-supplied key is non-empty, within the size limit, and well-formed text without U+0000. */
     public static String requireValidKey(String key) {
         byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
         if (bytes.length > MAX_KEY_BYTES) {
@@ -358,7 +381,7 @@ public final class CrdtStore implements Keyspace {
         return key;
     }
 
-    /** A time that a user wants something to take at most. */
+    /** Validates that a user-supplied duration is positive and at most 100 days. */
     public static Duration requireValidDuration(String name, Duration duration) {
         if (duration.isNegative() || duration.isZero() || duration.compareTo(Duration.ofDays(MAX_DURATION_DAYS)) > 0) {
             throw new IllegalArgumentException(
@@ -367,7 +390,7 @@ public final class CrdtStore implements Keyspace {
         return duration;
     }
 
-    /** The bytes of an element or value given by a user for a key. */
+    /** Validates the size of an encoded element. The key is used only in the error message. */
     public static byte[] requireValidElement(String key, byte[] bytes) {
         if (bytes.length > MAX_ELEMENT_BYTES) {
             throw new TooLarge("an element of [" + key + "]", bytes.length, MAX_ELEMENT_BYTES);

@@ -20,21 +20,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The format of deltas and contexts, on the wire and in the store. The replicas but the sender, which the frame names, are listed once and then named by
- * their place in the list; a number is written as its distance from the one before, and a key once for writes that follow each other.
- * Equal deltas of one sender have equal bytes.
+ * The binary format of deltas and causal contexts, used both on the wire and in the durable log.
+ *
+ * <p>Replicas other than the sender, which the frame identifies, are listed once and then referenced by index. Sequence
+ * numbers are encoded as the distance from the previous one, and a key is written once for consecutive writes to it.
+ * Equal deltas from the same sender have equal bytes.
  */
 public final class DeltaFormat {
-    /** More than fit into a frame. */
+    /** An upper bound on list lengths; more items than this cannot fit in a frame. */
     private static final int MAX_ITEMS = 240 << 10;
 
-    /** The least an interval, a write and a replacement take. */
+    /** The minimum encoded sizes of a run, a write and a replacement. */
     private static final int MIN_RUN_BYTES = 3;
 
     private static final int MIN_WRITE_BYTES = 4;
     private static final int MIN_REPLACEMENT_BYTES = 3;
 
-    /** Dots above this are refused, so that a next one always exists. */
+    /** Larger sequence numbers are rejected, so that incrementing one can never overflow. */
     private static final long MAX_SEQUENCE = 1L << 62;
 
     private static final Key.Type[] TYPES = Key.Type.values();
@@ -101,7 +103,7 @@ public final class DeltaFormat {
         return readRuns(reader, readReplicas(reader, sender));
     }
 
-    /** The sender, in the first place, and the other replicas that a delta or context names, ascending. */
+    /** The replicas that a delta or context refers to: the sender at index 0, then the others in ascending order. */
     private record ReplicaTable(long sender, SortedMap<Long, Integer> others) {
         static ReplicaTable of(long sender, CausalContext context) {
             SortedMap<Long, Integer> others = new TreeMap<>();
@@ -141,7 +143,7 @@ public final class DeltaFormat {
         writer.writeVarint(replicaTable.indexOf(dot.replica())).writeVarint(dot.sequence() - base);
     }
 
-    /** Each dot is above the one before, so none comes twice. */
+    /** Reads a dot, which must be greater than the previous one. This also rules out duplicates. */
     private static Dot readDot(FrameReader reader, long[] replicas, @Nullable Dot previous) {
         long replica = replicas[(int) reader.readVarintAtMost(replicas.length - 1L)];
         long base = previous != null && previous.replica() == replica ? previous.sequence() : 0;

@@ -17,24 +17,27 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How handles let users watch slots and read elements.
+ * The services that all handles of a node share: subscriptions, element decoding, and access to the replicator.
  *
- * @param executor runs the users' listeners, which may block
- * @param replication for what is beyond the value here
+ * @param executor runs user listeners, which may block
+ * @param replication performs the operations that involve other nodes
  */
 public record HandleContext(Executor executor, Replication replication) {
-    /** What a handle needs of the replication of its node. */
+    /** The replication operations that handles need. */
     public interface Replication {
-        /** Ends when this node has all that enough members have seen of a shard. */
+        /** Completes once this node has all writes to the shard that the required number of members have observed. */
         CompletionStage<Void> syncShard(int shard, Level level, Duration timeout);
 
-        /** Ends when this node has all that the token covers. */
+        /** Completes once this node has all writes that the token covers. */
         CompletionStage<Void> catchUp(SessionToken token, Duration timeout);
 
-        /** Covers what this node has seen of a slot. */
+        /** Returns a token that covers this node's view of the slot's key. */
         SessionToken createToken(KeySlot slot);
 
-        /** Whether the node is closed, so that there are no more changes. Who watches a slot is told of that, too. */
+        /**
+         * Returns whether replication has been closed, after which no more changes arrive. Closing also signals all
+         * listeners.
+         */
         boolean isClosed();
     }
 
@@ -42,7 +45,7 @@ public record HandleContext(Executor executor, Replication replication) {
         return subscribe(slot, Duration.ZERO, valueSupplier, listener);
     }
 
-    /** The same with a pause after each call. */
+    /** Subscribes a listener to the slot's value, with a minimum interval between calls. */
     public <V> Subscription subscribe(
             KeySlot slot, Duration interval, Supplier<V> valueSupplier, Consumer<? super V> listener) {
         CoalescingNotifier notifier =
@@ -54,20 +57,20 @@ public record HandleContext(Executor executor, Replication replication) {
         };
     }
 
-    /** The user's decoder threw: the one place where that is told. */
+    /** Decodes an element. This is the only place where a failure of the user's decoder is wrapped and reported. */
     public static <T> T decode(String key, Element<T> element, byte[] bytes) {
         try {
             return element.decode().apply(bytes.clone());
-        } catch (Exception failure) { // Kotlin code throws checked exceptions undeclared
+        } catch (Exception failure) { // Kotlin code can throw checked exceptions without declaring them.
             throw new IllegalStateException(
                     "Failed to decode a value of [" + key + "]; it may have been written with a different element type",
                     failure);
         }
     }
 
-    /** The same for all bytes that {@code forEach} visits, in its order. */
+    /** Decodes all elements that {@code forEach} visits into a set that keeps their order. */
     public static <T> Set<T> decodeAll(String key, Element<T> element, Consumer<Consumer<byte[]>> forEach) {
-        // Collected first, so that the table of the set is made once.
+        // Collect the bytes first, so that the set can be sized once.
         List<byte[]> encoded = new ArrayList<>();
         forEach.accept(encoded::add);
         Set<T> values = new LinkedHashSet<>(encoded.size() / 3 * 4 + 4);
@@ -75,7 +78,7 @@ public record HandleContext(Executor executor, Replication replication) {
         return Collections.unmodifiableSet(values);
     }
 
-    /** Delivers what is in view now, unless it is what was delivered last. Runs serially. */
+    /** Passes the current value to a listener unless it equals the last one delivered. Must be run serially. */
     private static final class DistinctValueDelivery<V> implements Runnable {
         private final Supplier<V> valueSupplier;
         private final Consumer<? super V> listener;
@@ -90,8 +93,8 @@ public record HandleContext(Executor executor, Replication replication) {
         public void run() {
             V current = valueSupplier.get();
             if (!current.equals(lastDelivered)) {
-                // If this throws, nobody knows what the listener made of it, and the next signal delivers whatever is
-                // then.
+                // If the listener throws, its state is unknown, so the next signal must deliver the value even if it is
+                // unchanged.
                 lastDelivered = null;
                 listener.accept(current);
                 lastDelivered = current;

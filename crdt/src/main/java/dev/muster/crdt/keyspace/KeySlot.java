@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A key that is in use on this node, and who watches it. What it holds is in its shard. */
+/**
+ * The local state of a key that is in use on this node, mainly its listeners. The key's data is stored in its shard.
+ */
 public class KeySlot {
     private final Key key;
     private final int shardNumber;
@@ -14,9 +16,9 @@ public class KeySlot {
     private final List<CoalescingNotifier> listeners = new CopyOnWriteArrayList<>();
 
     /**
-     * A slot that nobody watches.
+     * Creates a slot without listeners.
      *
-     * @param watchedSlots holds this slot while somebody does
+     * @param watchedSlots the set that keeps this slot strongly reachable while it has listeners
      */
     KeySlot(Key key, Set<KeySlot> watchedSlots) {
         this.key = key;
@@ -28,12 +30,11 @@ public class KeySlot {
         return key;
     }
 
-    /** The number of the key's shard. */
     public final int shardNumber() {
         return shardNumber;
     }
 
-    /** The writes to the key are now those of this shard. Called under the shard's lock. */
+    /** Called under the shard's lock when the key's live writes have changed, with the new state of the shard. */
     void onShardUpdated(Shard shard) {}
 
     public final void addListener(CoalescingNotifier listener) {

@@ -5,20 +5,23 @@ import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Shard;
 import java.util.function.Function;
 
-/** The shards of one node, as the replicator sees them: a list in simulation, the handles' store in a node. */
+/** The replicator's view of a node's shards. A real node uses {@link CrdtStore}, and simulations use a plain list. */
 public interface Keyspace {
-    /** The shard as it is now. */
+    /** Returns the current state of the shard. */
     Shard shard(int shardNumber);
 
-    /** Joins received data into a shard. */
+    /** Merges a received delta into the shard. */
     void join(int shardNumber, Delta delta);
 
-    /** Joins a delta that this node writes, made for the shard as it is at that moment. */
+    /** Performs a local write: atomically computes a delta from the shard's current state and merges it. */
     void write(int shardNumber, Function<Shard, Delta> mutator);
 
-    /** Drops the replacements that lie within these dots: nobody needs to be told of them any more. */
+    /** Discards the replacement records that lie within these dots, because no member needs them anymore. */
     void dropReplacements(int shardNumber, CausalContext dots);
 
-    /** This node has been level with all members about departed replicas; these are they. Called again when there are others. */
+    /**
+     * Publishes the departed replicas about which this node and all members are in sync. Called again whenever that set
+     * changes.
+     */
     void setSettledReplicas(SettledReplicas settled);
 }

@@ -6,18 +6,21 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Replicas that have departed and of which all members have seen the same, so that nobody can learn more of them. Whoever was a
- * member then, or has become level with one since, need not be asked whether it has seen theirs.
+ * The departed replicas of which all members have observed the same writes, so no further writes from them can arrive.
+ * Any node that was a member at that point, or has synchronized with one since, has those writes, so session tokens can
+ * omit these replicas.
  *
- * @param replicas their uids
+ * @param replicas the uids of the replicas
  */
 public record SettledReplicas(SortedSet<Long> replicas) {
-    /** Copies the set. */
     public SettledReplicas {
         replicas = Collections.unmodifiableSortedSet(new TreeSet<>(replicas));
     }
 
-    /** What of the wanted writes is missing in those that were seen. Gaps in what settled replicas wrote are there for good. */
+    /**
+     * Returns the required dots that are not in {@code seen}. Gaps in the writes of settled replicas are permanent and
+     * do not count as missing.
+     */
     public CausalContext missingDots(CausalContext required, CausalContext seen) {
         CausalContext missing = required.subtract(seen);
         return missing.isEmpty()

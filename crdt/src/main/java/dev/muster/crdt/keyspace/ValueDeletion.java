@@ -14,18 +14,19 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The deletion of values as they were seen at one moment.
+ * A plan to delete values as they were observed at one moment.
  *
- * @param values their writes in force at that moment
+ * @param values the live writes of each value at that moment
  */
 @Pure
 public record ValueDeletion(List<DotStore> values) {
-    /** Keys of one name are in the order of their types. */
+    /** The lowest key type. Keys with the same name are ordered by type, so a scan starts with this one. */
     private static final Key.Type FIRST_TYPE = Key.Type.COUNTER;
 
     /**
-     * The writes by which {@code replica} does it, each made for the shard as it is by then. Few values take one. None uncovers a write that has lost
-     * against a concurrent one, as the replica may end after any of them.
+     * Returns the mutations with which {@code replica} performs the deletion, each to be applied to the then-current
+     * shard. A small deletion takes one step. The replica can crash after any step, so no step may expose a write that
+     * lost to a concurrent one.
      */
     public List<Function<Shard, Delta>> toSteps(long replica) {
         CausalContext.Builder regularWrites = new CausalContext.Builder();
@@ -55,26 +56,31 @@ public record ValueDeletion(List<DotStore> values) {
         return steps.size() > 1 && isSmall ? List.of(current -> current.together(steps)) : steps;
     }
 
-    /** Whether it is one value, of which a write hides others. */
+    /**
+     * Returns whether the value is a register or disable-wins flag in which the winning write hides concurrent ones.
+     */
     private static boolean hasConflictingWrites(DotStore value) {
         Key.Type type = value.key().type();
         return (type == Key.Type.REGISTER || type == Key.Type.DISABLE_WINS_FLAG) && value.contents() > 1;
     }
 
-    /** Of the value with this key; of a map, with all that is in it. */
+    /** Plans the deletion of the value with this key, including all nested values if it is a map. */
     public static ValueDeletion ofKey(Shard shard, Key key) {
         return key.type() == Key.Type.MAP
                 ? collectFrom(shard, key.name() + Key.DIVIDER, key.name())
                 : new ValueDeletion(List.of(shard.key(key)));
     }
 
-    /** Of what a map has under one name, whatever its type. */
+    /** Plans the deletion of a map's field, whatever its type. */
     public static ValueDeletion ofField(Shard shard, Key map, String field) {
         String name = map.in(field, Key.Type.MAP).name();
         return field.indexOf(Key.DIVIDER) < 0 ? collectFrom(shard, name, name) : new ValueDeletion(List.of());
     }
 
-    /** The values from the first name on that have this name or are in a map that has it. */
+    /**
+     * Collects the values, starting at {@code firstName}, that are called {@code name} or are nested in a map of that
+     * name.
+     */
     private static ValueDeletion collectFrom(Shard shard, String firstName, String name) {
         String nestedPrefix = name + Key.DIVIDER;
         List<DotStore> values = new ArrayList<>();

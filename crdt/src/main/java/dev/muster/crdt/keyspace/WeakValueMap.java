@@ -9,11 +9,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Values by key, each for as long as somebody else holds it. Safe for use from any thread; finding one takes no lock. */
+/**
+ * A map that holds its values weakly, so an entry disappears when its value is garbage collected. Thread safe; lookups
+ * take no lock.
+ */
 public final class WeakValueMap<K, V> {
     private final Map<K, Entry<K, V>> entries = new ConcurrentHashMap<>();
 
-    /** The entries whose values nobody held any more. */
+    /** The entries whose values have been garbage collected. */
     private final ReferenceQueue<V> clearedEntries = new ReferenceQueue<>();
 
     private static final class Entry<K, V> extends WeakReference<V> {
@@ -25,14 +28,13 @@ public final class WeakValueMap<K, V> {
         }
     }
 
-    /** Null if nobody holds one. */
+    /** Returns the value, or null if there is none or it has been garbage collected. */
     @Nullable
     public V get(K key) {
         Entry<K, V> entry = entries.get(key);
         return entry == null ? null : entry.get();
     }
 
-    /** The value that somebody holds, or one that is made now. */
     public synchronized V computeIfAbsent(K key, Function<? super K, ? extends V> factory) {
         V found = get(key);
         if (found != null) {

@@ -1,4 +1,6 @@
-/** The replicated data of one node as its threads share them: shards, the keys in use, and their listeners. */
+/**
+ * A node's local copy of the replicated data, shared between threads: the shards, the keys in use, and their listeners.
+ */
 @NullMarked
 package dev.muster.crdt.keyspace;
 

@@ -3,7 +3,7 @@ package dev.muster.crdt.presence;
 import dev.muster.crdt.Presence;
 import java.util.Map;
 
-/** A session of this node. */
+/** A presence session that joined on this node. */
 final class LocalSession implements Presence.Session {
     private final PresenceTopic topic;
     private final PresenceTimers timers;
@@ -28,8 +28,8 @@ final class LocalSession implements Presence.Session {
     }
 
     /**
-     * Closes the session once it was not renewed for so long. A renewal only notes the time, which is looked at when the lease
-     * would have ended without it, so renewing often costs nothing.
+     * Closes the session if its lease has expired, and otherwise schedules another check for the expiry time. A renewal
+     * only records the time and does not touch the timer, so frequent renewals are cheap.
      */
     void enforceLease(long leaseNanos) {
         long expiryNanos = lastRenewedNanos + leaseNanos;

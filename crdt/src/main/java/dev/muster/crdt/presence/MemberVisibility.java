@@ -10,30 +10,32 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which members are shown. One that is unreachable for long is hidden until it is back. If that happens to it again and again, it
- * has to stay reachable for longer each time, so that an unsteady node is hidden and its sessions do not flicker (route flap
- * damping, RFC 2439). Not thread safe: the replicator's actor owns it.
+ * Decides which members' presence sessions are visible. A member that stays unreachable for too long is hidden until it
+ * is reachable again. A member that is hidden repeatedly must stay reachable for an exponentially growing probation
+ * period first, so that its sessions do not flicker (route flap damping, RFC 2439).
+ *
+ * <p>Not thread safe; only the replicator actor uses it.
  */
 final class MemberVisibility {
     private static final int MAX_PROBATION_DOUBLINGS = 4;
 
-    /** How many times the longest trial a member has to be steady until its past is forgotten. */
+    /** A member's history is discarded once it has been reachable for this multiple of the longest probation period. */
     private static final int STABLE_PROBATIONS_TO_FORGET = 2;
 
     private final long hideAfterNanos;
     private final Map<NodeId, FlapHistory> histories = new TreeMap<>();
 
-    /** A member that is or was unreachable. */
+    /** The reachability history of a member that is, or recently was, unreachable. */
     private static final class FlapHistory {
         private boolean isReachable;
 
-        /** When it became reachable or unreachable. */
+        /** When the member's reachability last changed. */
         private long sinceNanos;
 
         private boolean isHidden;
         private int timesHidden;
 
-        /** Unreachable from now on. */
+        /** Creates the history of a member that has just become unreachable. */
         FlapHistory(long nowNanos) {
             this.sinceNanos = nowNanos;
         }
@@ -59,7 +61,7 @@ final class MemberVisibility {
         }
     }
 
-    /** Those of the members that are shown now. */
+    /** Updates the histories and returns the members that are currently visible. */
     SortedSet<NodeId> visibleMembers(long nowNanos, Collection<NodeId> members) {
         histories.keySet().retainAll(members);
         SortedSet<NodeId> visible = new TreeSet<>(members);
@@ -82,7 +84,10 @@ final class MemberVisibility {
         }
     }
 
-    /** How long a member has to be reachable before it is shown again: the first time not at all. */
+    /**
+     * Returns how long a hidden member must be reachable before it is visible again. There is no probation the first
+     * time.
+     */
     private long probationNanos(int timesHidden) {
         return timesHidden < 2 ? 0 : hideAfterNanos << Math.min(timesHidden - 2, MAX_PROBATION_DOUBLINGS);
     }

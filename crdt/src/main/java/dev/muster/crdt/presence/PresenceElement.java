@@ -12,11 +12,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * One version of a presence session as an element of its topic. Elements of one node, and of one session, start with the same
- * bytes, so they lie together.
+ * One version of a presence session, stored as an element of its topic's set. The encoding starts with the node and the
+ * session ID, so the elements of one node, and of one session, are adjacent.
  *
  * @param entry the session
- * @param version raised by its owner with each update, so that readers who see two show the newer
+ * @param version incremented by the owning node on each update, so that a reader that sees two versions shows the newer
+ *     one
  */
 record PresenceElement(Presence.Entry entry, long version) {
     private static final int WIRE_VERSION = 1;
@@ -24,7 +25,7 @@ record PresenceElement(Presence.Entry entry, long version) {
 
     private static final NodeId PLACEHOLDER_NODE = new NodeId("nobody", 1, 0);
 
-    /** Whose session, and which. */
+    /** Identifies a session by its node and session ID. */
     record SessionId(NodeId node, String session) implements Comparable<SessionId> {
         byte[] encodedPrefix() {
             return new FrameWriter(WIRE_VERSION)
@@ -40,7 +41,7 @@ record PresenceElement(Presence.Entry entry, long version) {
         }
     }
 
-    /** Before all sessions of this key. */
+    /** Returns a search key that sorts before all sessions of this presence key. */
     static PresenceElement lowerBoundFor(String key) {
         return new PresenceElement(new Presence.Entry(key, "", PLACEHOLDER_NODE, Map.of()), 0);
     }
@@ -72,7 +73,7 @@ record PresenceElement(Presence.Entry entry, long version) {
         return CrdtStore.requireValidElement(entry.key(), writer.toBytes());
     }
 
-    /** Empty if the bytes are none of ours. */
+    /** Decodes an element, or returns empty if the bytes are malformed. */
     static Optional<PresenceElement> decode(byte[] bytes) {
         try {
             FrameReader reader = new FrameReader(bytes, WIRE_VERSION);

@@ -15,10 +15,11 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * One listener of a topic: tells it what changed since it was last told. It keeps the {@link PresenceState} it last
- * told and looks only at what differs from the present one. So a diff costs what has changed, and sessions that came
- * and went in between are not seen. When the last session of a key has left, the listener is told of it after its
- * grace, or as soon as the key is back. Runs serially.
+ * Delivers presence diffs to one listener of a topic.
+ *
+ * <p>It keeps the last delivered {@link PresenceState} and compares it with the current one. The cost of a diff is
+ * therefore proportional to the change, and sessions that joined and left in between are not reported. When the last
+ * session of a key leaves, the report is delayed until the grace period ends or the key returns. Must be run serially.
  */
 final class PresenceListener implements Runnable {
     private static final Comparator<Entry> ORDER =
@@ -30,7 +31,7 @@ final class PresenceListener implements Runnable {
     private boolean hasDeliveredInitialDiff;
     private PresenceState lastDelivered;
 
-    /** Sessions that have left and that the listener was not told of yet, each with when it has to be. */
+    /** The sessions that have left but have not been reported yet, each with the end of its grace period. */
     private Map<PresenceElement.SessionId, PendingLeave> pendingLeaves = new TreeMap<>();
 
     private record PendingLeave(PresenceElement session, long graceEndNanos) {}
@@ -48,7 +49,7 @@ final class PresenceListener implements Runnable {
         DiffBuilder builder = new DiffBuilder(topic.currentState(), timers.nowNanos());
         Diff diff = builder.buildDiff();
         if (!hasDeliveredInitialDiff || !diff.isEmpty()) {
-            // If this throws, the listener has not taken the diff, and the next one starts from the same state.
+            // If the listener throws, the diff counts as undelivered, and the next one is computed from the same state.
             listener.accept(diff);
         }
         hasDeliveredInitialDiff = true;
@@ -59,7 +60,7 @@ final class PresenceListener implements Runnable {
         }
     }
 
-    /** From what the listener was told to what is now. */
+    /** Computes the diff between the last delivered state and the current one. */
     private final class DiffBuilder {
         private final PresenceState current;
         private final long nowNanos;
@@ -90,7 +91,10 @@ final class PresenceListener implements Runnable {
             return new Diff(joined, left);
         }
 
-        /** Another version of a session, or one whose node was hidden for less than the grace. */
+        /**
+         * Returns true if the listener already has this session, either in an older version, which is then reported as
+         * an update, or because its node was hidden for less than the grace period.
+         */
         private boolean reconcileIfKnown(PresenceElement element) {
             PendingLeave old = nextPendingLeaves.remove(element.sessionId());
             if (old != null && !old.session.equals(element)) {
@@ -100,7 +104,7 @@ final class PresenceListener implements Runnable {
             return old != null;
         }
 
-        /** The keys that have a new session in the place of one that the listener still takes for present. */
+        /** Returns the keys that have a new session while the listener still considers an earlier one present. */
         private Set<String> findReturnedKeys() {
             Set<String> keys = new TreeSet<>();
             if (graceNanos > 0 && !appeared.isEmpty()) {

@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions of a topic that are shown, in their newest versions, ordered by key and then session: an immutable
- * value. Making the next state costs only what has changed, so comparing two states, counting, and looking up a key
+ * An immutable snapshot of a topic's visible sessions in their newest versions, ordered by key and then by session ID.
+ * Deriving the next snapshot costs only as much as the change, so comparing snapshots, counting, and looking up a key
  * are cheap.
  */
 final class PresenceState {
@@ -42,12 +42,11 @@ final class PresenceState {
         this.keyCount = keyCount;
     }
 
-    /** Nobody is there. */
     static PresenceState empty(Key topic) {
         return new PresenceState(DotStore.empty(topic), Collections.emptySet(), SortedTree.empty(ORDER), 0);
     }
 
-    /** The state after these writes, with the sessions of these nodes shown. */
+    /** Returns the state for the topic's new writes, showing only the sessions of the given nodes. */
     PresenceState updatedTo(DotStore newWrites, Set<NodeId> newVisibleNodes) {
         if (newWrites == writes && newVisibleNodes == visibleNodes) {
             return this;
@@ -68,7 +67,7 @@ final class PresenceState {
         return new PresenceState(newWrites, newVisibleNodes, editor.sessions, editor.keyCount);
     }
 
-    /** The same as adding them one after the other, for less. */
+    /** Builds the state in bulk, which is faster than adding the sessions one at a time. */
     private static PresenceState buildFromScratch(DotStore writes, Set<NodeId> visibleNodes) {
         List<PresenceElement> inOrder = new ArrayList<>();
         visibleNodes.forEach(node -> decodeSessionsOf(writes, node, inOrder));
@@ -102,14 +101,12 @@ final class PresenceState {
         PresenceElement.decode(element).ifPresent(into::add);
     }
 
-    /** All of them. */
     List<Entry> entries() {
         List<Entry> entries = new ArrayList<>(sessions.size());
         sessions.forEach(element -> entries.add(element.entry()));
         return Collections.unmodifiableList(entries);
     }
 
-    /** Those of one key. */
     List<Entry> entries(String key) {
         List<Entry> entries = new ArrayList<>();
         sessions.forEachFrom(PresenceElement.lowerBoundFor(key), element -> {
@@ -122,7 +119,6 @@ final class PresenceState {
         return Collections.unmodifiableList(entries);
     }
 
-    /** How many there are. */
     Count count() {
         return new Count(keyCount, sessions.size());
     }
@@ -135,7 +131,10 @@ final class PresenceState {
         return visibleNodes.contains(node);
     }
 
-    /** Calls the one visitor with the versions of sessions that only this has, the other with those only the other has. */
+    /**
+     * Passes the session versions that only this state has to {@code onlyInThis}, and those that only the other has to
+     * {@code onlyInOther}.
+     */
     void forEachDifference(
             PresenceState other, Consumer<PresenceElement> onlyInThis, Consumer<PresenceElement> onlyInOther) {
         sessions.forEachDifference(other.sessions, onlyInThis, onlyInOther);
@@ -146,7 +145,7 @@ final class PresenceState {
         return next != null && next.entry().key().equals(key);
     }
 
-    /** The session in whatever version it has there. */
+    /** Returns the version of this session that is in the tree, or null if there is none. */
     private static @Nullable PresenceElement findAnyVersion(
             SortedTree<PresenceElement> sessions, PresenceElement session) {
         PresenceElement next = ceiling(sessions, new PresenceElement(session.entry(), 0));
@@ -162,7 +161,7 @@ final class PresenceState {
         return next[0];
     }
 
-    /** A presence state that is being built. */
+    /** A mutable working copy, used to build the next state. */
     private static final class Editor {
         private SortedTree<PresenceElement> sessions;
         private int keyCount;
@@ -180,7 +179,10 @@ final class PresenceState {
             }
         }
 
-        /** Unless a newer version is there: one may be on its way while the older is still in force. */
+        /**
+         * Adds the element unless a newer version of its session is present. A new version can arrive while the old one
+         * is still live.
+         */
         void add(PresenceElement element) {
             PresenceElement existing = findAnyVersion(sessions, element);
             if (existing == null) {

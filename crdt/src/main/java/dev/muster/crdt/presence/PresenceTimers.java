@@ -6,12 +6,15 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.function.LongSupplier;
 
-/** Things to do at their time, by whoever rings after it. Safe for use from any thread. */
+/**
+ * A queue of actions scheduled for later. It has no thread of its own: actions run on the thread that calls
+ * {@link #runDueActions}. Thread safe.
+ */
 final class PresenceTimers {
     private final LongSupplier nanoTime;
     private final long startNanos;
 
-    /** The next first; guarded by this. */
+    /** Ordered by due time. Guarded by this. */
     private final PriorityQueue<Timer> queue = new PriorityQueue<>(Comparator.comparingLong(Timer::atNanos));
 
     private record Timer(long atNanos, Runnable action) {}
@@ -21,17 +24,19 @@ final class PresenceTimers {
         this.startNanos = nanoTime.getAsLong();
     }
 
-    /** Since these alarms began, so that instants can be ordered. */
+    /**
+     * Returns the nanoseconds since this object was created. Unlike raw {@code nanoTime} values, the results can be
+     * compared directly.
+     */
     long nowNanos() {
         return nanoTime.getAsLong() - startNanos;
     }
 
-    /** Does this when {@link #nowNanos} has come so far. */
+    /** Schedules the action to run once {@link #nowNanos} reaches {@code atNanos}. */
     synchronized void schedule(long atNanos, Runnable action) {
         queue.add(new Timer(atNanos, action));
     }
 
-    /** Does what is due. */
     void runDueActions() {
         removeDue(nowNanos()).forEach(timer -> timer.action.run());
     }

@@ -16,14 +16,14 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
-/** The presence of one topic: a set whose elements are the sessions. */
+/** Implements {@link Presence} for one topic, as a replicated set whose elements are the sessions. */
 final class PresenceTopic implements Presence {
     private final KeySlot slot;
     private final CrdtStore store;
     private final PresenceTopics topics;
     private final List<CoalescingNotifier> listeners = new CopyOnWriteArrayList<>();
 
-    /** As it was when somebody last asked. */
+    /** The state computed by the most recent read. */
     private volatile PresenceState cachedState;
 
     PresenceTopic(KeySlot slot, CrdtStore store, PresenceTopics topics) {
@@ -100,7 +100,10 @@ final class PresenceTopic implements Presence {
         };
     }
 
-    /** Who is there now. Several readers may compute it at the same time; each gets what is true when it asks. */
+    /**
+     * Returns the current sessions. Concurrent readers may each compute the state, and each gets a result that was
+     * current during its call.
+     */
     PresenceState currentState() {
         PresenceState current =
                 cachedState.updatedTo(store.shard(slot.shardNumber()).key(slot.key()), topics.visibleNodes());
@@ -116,19 +119,21 @@ final class PresenceTopic implements Presence {
         return topics;
     }
 
-    /** The listeners have a reason to look again, though nothing was written. */
+    /**
+     * Makes the listeners check for changes that are not caused by a write, such as a hidden node or an expired grace
+     * period.
+     */
     void signalListeners() {
         listeners.forEach(CoalescingNotifier::signal);
     }
 
-    /** Writes a version of a session of this node, in the place of the one before if there was one. */
+    /** Writes a version of a local session, replacing the previous version if there is one. */
     void writeSession(PresenceElement.SessionId session, byte[] element) {
         store.write(
                 slot.shardNumber(),
                 shard -> shard.written(store.replica(), slot.key(), element, dotsOfSession(session, shard)));
     }
 
-    /** Ends a session of this node. */
     void removeSession(PresenceElement.SessionId session) {
         store.write(slot.shardNumber(), shard -> shard.removed(store.replica(), dotsOfSession(session, shard)));
     }

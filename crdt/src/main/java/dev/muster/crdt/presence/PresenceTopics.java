@@ -20,28 +20,29 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * All presence topics of this node. Entries are shown while their owner is a member and has not been unreachable for long; those
- * of an owner that is gone are removed when the replicator retires it.
+ * Manages all presence topics of this node. A session is visible while its node is a member and has not been
+ * unreachable for too long. The sessions of a departed node are removed when the replicator garbage collects that
+ * node's writes.
  */
 public final class PresenceTopics implements MembershipObserver {
-    /** Comes before every key that there can be. */
+    /** Sorts before every valid key. */
     private static final Key LOWEST_KEY = new Key(String.valueOf(Key.DIVIDER), Key.Type.COUNTER);
 
     private final NodeId self;
     private final CrdtStore store;
     private final HandleContext handleContext;
     private final PresenceTimers timers;
-    /** Whoever has a session, watches or reads holds the topic. */
+    /** A topic stays in this map while a session, subscription or reader references it. */
     private final WeakValueMap<String, PresenceTopic> topics = new WeakValueMap<>();
 
     private final AtomicLong sessionCounter = new AtomicLong();
 
-    /** Only the actor uses it. */
+    /** Used only by the replicator actor. */
     private final MemberVisibility visibility;
 
     private volatile KnownMembers knownMembers = KnownMembers.EMPTY;
 
-    /** Our own entries are shown from the start, whatever the membership has told us yet. */
+    /** Includes this node from the start, even before the first membership event. */
     private volatile Set<NodeId> visibleNodes;
 
     public PresenceTopics(
@@ -60,7 +61,10 @@ public final class PresenceTopics implements MembershipObserver {
                 name, n -> new PresenceTopic(store.slot(new Key(n, Key.Type.PRESENCE)), store, this));
     }
 
-    /** How many sessions are shown in each topic that has any. Looks at every key of the store, but decodes no session. */
+    /**
+     * Returns the number of visible sessions in each topic that has any. Scans every key in the store, but does not
+     * decode sessions.
+     */
     public SortedMap<String, Integer> countSessionsByTopic() {
         List<byte[]> nodePrefixes =
                 visibleNodes.stream().map(PresenceElement::encodedPrefixOf).toList();
@@ -95,22 +99,21 @@ public final class PresenceTopics implements MembershipObserver {
         return timers;
     }
 
-    /** A session identity no other has: the incarnation's uid and a number. */
+    /** Returns a globally unique session ID, made of this incarnation's uid and a counter. */
     String nextSessionId() {
         return Long.toHexString(self.uid()) + "-" + sessionCounter.incrementAndGet();
     }
 
-    /** The nodes whose entries are shown. */
+    /** Returns the nodes whose sessions are visible. */
     Set<NodeId> visibleNodes() {
         return visibleNodes;
     }
 
-    /** Whether the node was a member and never will be again. */
+    /** Returns whether the node was downed or removed, and so can never be a member again. */
     public boolean hasDeparted(NodeId node) {
         return knownMembers.departed().contains(node);
     }
 
-    /** Called serially with each membership event. */
     @Override
     public void onMembershipEvent(long nowNanos, MembershipEvent event) {
         knownMembers = knownMembers.updatedWith(event);
@@ -118,7 +121,10 @@ public final class PresenceTopics implements MembershipObserver {
         tick(nowNanos);
     }
 
-    /** Ends leases, and hides or shows the sessions of nodes. Called now and then, serially with the events. */
+    /**
+     * Runs expired lease and grace timers, and updates which nodes are visible. Called periodically, never concurrently
+     * with membership events.
+     */
     @Override
     public void tick(long nowNanos) {
         timers.runDueActions();
@@ -130,7 +136,6 @@ public final class PresenceTopics implements MembershipObserver {
         }
     }
 
-    /** Ends all sessions of this node. */
     public void closeLocalSessions() {
         store.removeLocalPresenceSessions();
     }

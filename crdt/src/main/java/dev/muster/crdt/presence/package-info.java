@@ -1,4 +1,7 @@
-/** Who is present: sessions that end with their node, are hidden while it is silent, and may have a lease; and those who listen. */
+/**
+ * Presence tracking: sessions that end when their node departs, are hidden while it is unreachable, and can have a
+ * lease, together with the listeners that observe them.
+ */
 @NullMarked
 package dev.muster.crdt.presence;
 

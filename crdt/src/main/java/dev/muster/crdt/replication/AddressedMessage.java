@@ -3,9 +3,9 @@ package dev.muster.crdt.replication;
 import dev.muster.membership.NodeId;
 
 /**
- * What the replicator wants done: send a message, which may be lost.
+ * An output of the replicator: a message to send, without a delivery guarantee.
  *
- * @param to a neighbor
- * @param message what to send
+ * @param to the receiving member
+ * @param message the message to send
  */
 public record AddressedMessage(NodeId to, ReplicationMessage message) {}

@@ -18,11 +18,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes amounts from bounded counters to which this node has to get the rights first: it asks the member that has most of them,
- * then the next (Balegas et al., SRDS 2015, section 5.2). The member that is asked gives half of what it has, or more
- * if more is needed, so that nobody has to ask for each amount.
+ * Transfers rights to bounded counters between members (Balegas et al., SRDS 2015, section 5.2). When this node lacks
+ * the rights for a take, it asks the member that has the most, and then the others in descending order. The donor gives
+ * half of its rights, or more if the take needs more, so that later takes can be served locally.
  *
- * <p>Not thread safe: the replicator owns it.
+ * <p>Not thread safe; only the replicator uses it.
  */
 final class BoundedCounterRights {
     private final long selfUid;
@@ -71,7 +71,7 @@ final class BoundedCounterRights {
                                 neighbor.node, new ReplicationMessage.RightsRequest(take.key.name(), missing)));
                     });
                 } else {
-                    // Goes out before the next tick, and so before the question.
+                    // Open an account first. The write is sent with the next tick, ahead of the request for rights.
                     keyspace.write(
                             take.key.shard(),
                             shard -> BoundedCounter.in(shard, take.key).opened(selfUid));
@@ -80,7 +80,10 @@ final class BoundedCounterRights {
         }
     }
 
-    /** Of those that were not asked yet; of all if everybody was. */
+    /**
+     * Returns the neighbor with the most rights among those not asked yet. Starts over once all neighbors with rights
+     * have been asked.
+     */
     private static Optional<Neighbor> selectDonor(
             PendingTake take, BoundedCounter counter, Collection<Neighbor> neighbors) {
         if (neighbors.stream()
@@ -96,7 +99,7 @@ final class BoundedCounterRights {
         return counter.rights(neighbor.node.uid()) > 0;
     }
 
-    /** A neighbor asks for rights. */
+    /** Transfers rights to the neighbor that requested them. */
     void onRightsRequest(NodeId from, ReplicationMessage.RightsRequest request) {
         Key key = new Key(request.name(), Key.Type.BOUNDED_COUNTER);
         keyspace.write(key.shard(), shard -> {
@@ -107,7 +110,7 @@ final class BoundedCounterRights {
         });
     }
 
-    /** The wishes that have ended, which are forgotten. */
+    /** Attempts all pending takes, removes those that have finished, and returns their results. */
     List<TakeResult> drainResults(long nowNanos) {
         List<TakeResult> results = new ArrayList<>();
         pendingTakes.entrySet().removeIf(entry -> {
@@ -122,19 +125,22 @@ final class BoundedCounterRights {
         return results;
     }
 
-    /** Null if the wish has not ended. */
+    /** Attempts the take and returns its final status, or null if it is still pending. */
     private TakeResult.@Nullable Status tryFinish(long nowNanos, PendingTake take, BoundedCounter counter) {
         if (counter.rights(selfUid) >= take.amount && trySubtract(take)) {
             return TakeResult.Status.TAKEN;
         }
-        // A node that was never level with the others does not know what there is.
+        // A node that has never been in sync with the other members may not have the full value yet.
         if (garbageCollector.settledReplicas() != null && counter.value() < take.amount) {
             return TakeResult.Status.INSUFFICIENT_VALUE;
         }
         return nowNanos - take.deadlineNanos >= 0 ? TakeResult.Status.RIGHTS_NOT_RECEIVED : null;
     }
 
-    /** From now on this node takes nothing. Returns the shards that it wrote to for others to know. */
+    /**
+     * Releases this node's rights to all bounded counters, after which it takes nothing more. Returns the shards that
+     * it wrote to, which must be replicated.
+     */
     SortedSet<Integer> releaseOwnRights() {
         SortedSet<Integer> writtenShards = new TreeSet<>();
         for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {

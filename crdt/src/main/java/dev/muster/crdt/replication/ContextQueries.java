@@ -7,16 +7,17 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Asks neighbors what they have seen of shards, for those who cannot wait until a comparison tells. Who still wants to know after a loss puts
- * the question again. Their numbers are -1 to -256, by shard; those of reads are positive.
+ * Queries neighbors for their causal contexts when a component cannot wait for anti-entropy to report them. Lost
+ * queries are not retried here; the component schedules them again if it still needs a reply. The query IDs are -1 to
+ * -256, one per shard, whereas reads use positive IDs.
  */
 final class ContextQueries {
-    /** No further neighbor is asked in a tick once so many are sent. */
+    /** Once this many queries have been sent in a tick, no further neighbor is queried. */
     private static final int MAX_QUERIES_PER_TICK = 256;
 
     private ContextQueries() {}
 
-    /** Sends the open questions, to each neighbor at most once in an interval. */
+    /** Sends the scheduled queries, to each neighbor at most once per interval. */
     static void sendDueQueries(
             long nowNanos, long intervalNanos, Collection<Neighbor> neighbors, List<AddressedMessage> outgoing) {
         int limit = outgoing.size() + MAX_QUERIES_PER_TICK;
@@ -35,7 +36,7 @@ final class ContextQueries {
         }
     }
 
-    /** Takes the answer if it is to one of these questions. */
+    /** Records the reported context if the reply belongs to one of this class's queries. */
     static void onContextReply(Neighbor from, ReplicationMessage.ContextReply reply) {
         if (reply.queryId() < 0 && reply.queryId() >= -Key.SHARDS) {
             int shard = (int) ~reply.queryId();

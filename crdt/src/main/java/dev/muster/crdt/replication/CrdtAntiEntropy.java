@@ -15,13 +15,17 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out what a neighbor has and this node lacks, and the other way round, when nobody remembers: the steps of {@link
- * ReplicationMessage}. A difference that is gone at the second look was a write under way. What is missing is asked of one neighbor at a
- * time, so a new node gets everything once, not once from everybody.
+ * The anti-entropy protocol, which finds and repairs differences between this node and a neighbor that delta
+ * propagation missed. {@link ReplicationMessage} describes the exchange.
  *
- * <p>Only peers compare their data. Other members exchange summaries just until they are level about departed replicas.
+ * <p>A mismatch must appear in two consecutive summaries before it is investigated, because a single one is usually a
+ * write in flight. Each shard is fetched from one neighbor at a time, so a new node receives the data once rather than
+ * once per member.
  *
- * <p>Not thread safe: the replicator owns it.
+ * <p>Only peers compare their data. Other members exchange summaries only until they are in sync about departed
+ * replicas.
+ *
+ * <p>Not thread safe; only the replicator uses it.
  */
 final class CrdtAntiEntropy {
     private static final int MAX_CONTEXT_RUNS = 8192;
@@ -29,7 +33,9 @@ final class CrdtAntiEntropy {
     private static final int SALT_RANGE = 1 << 14;
     private static final int MAX_INTERVAL_DOUBLINGS = 2;
 
-    /** After so many summaries without a difference the next come half as often, after twice as many a quarter. */
+    /**
+     * The summary interval doubles after this many rounds without a difference, and doubles again after twice as many.
+     */
     private static final int QUIET_ROUNDS_PER_DOUBLING = 4;
 
     private final Keyspace keyspace;
@@ -38,7 +44,10 @@ final class CrdtAntiEntropy {
     private final long summaryIntervalNanos;
     private final long fetchTimeoutNanos;
 
-    /** By shard: who was asked last for what is missing there, and until when nobody else is. */
+    /**
+     * For each shard, the neighbor from which it was last fetched. No other neighbor is asked until the shard's
+     * deadline below has passed.
+     */
     private final @Nullable NodeId[] fetchSources = new NodeId[Key.SHARDS];
 
     private final long[] fetchDeadlinesNanos = new long[Key.SHARDS];
@@ -91,7 +100,10 @@ final class CrdtAntiEntropy {
         }
     }
 
-    /** Data of a shard arrived; while it does, no other is asked. */
+    /**
+     * Extends the fetch deadline while the source keeps sending data, so that no other neighbor is asked for the same
+     * shard.
+     */
     void onDeltaReceived(long nowNanos, Neighbor from, int shard) {
         if (from.node.equals(fetchSources[shard])) {
             fetchDeadlinesNanos[shard] = nowNanos + fetchTimeoutNanos;
@@ -129,7 +141,7 @@ final class CrdtAntiEntropy {
             if (summary.isInSync() || summary.departedHash() != garbageCollector.departedHash()) {
                 scheduleNextSummary(nowNanos, from);
             } else {
-                // It waits for ours, which was lost or has yet to be sent.
+                // The neighbor is waiting for our summary, which was lost or has not been sent yet.
                 from.nextSummaryNanos = nowNanos;
             }
         } else if (!from.mayDiffer) {
@@ -168,12 +180,12 @@ final class CrdtAntiEntropy {
         return fetchSources[shard] != null && nowNanos - fetchDeadlinesNanos[shard] < 0;
     }
 
-    /** What this node has seen of a shard, or a part of it if there are too many gaps to tell. */
+    /** Returns this node's causal context for the shard, truncated if it has too many runs to fit in a message. */
     CausalContext truncatedContext(int shardNumber) {
         return keyspace.shard(shardNumber).context().head(MAX_CONTEXT_RUNS);
     }
 
-    /** Asks a neighbor for what is missing in a shard. */
+    /** Asks the neighbor to send the writes to the shard that this node lacks. */
     void fetchMissing(long nowNanos, Neighbor neighbor, int shardNumber, long salt, List<AddressedMessage> outgoing) {
         fetchSources[shardNumber] = neighbor.node;
         fetchDeadlinesNanos[shardNumber] = nowNanos + fetchTimeoutNanos;
@@ -193,7 +205,8 @@ final class CrdtAntiEntropy {
                 fetchMissing(nowNanos, from, theirs.shard(), theirs.salt(), outgoing);
             }
         } else if (shard.context().equals(theirs.context()) && shard.hash(theirs.salt()) != theirs.hash()) {
-            // Whoever has seen less would drop what was replaced before it gets what came in its place.
+            // Compare digests only if the contexts are equal. Otherwise the node that is behind could drop a replaced
+            // write before it receives the replacement.
             sendBranchDigests(from, theirs.shard(), List.of(DigestBranch.ROOT), outgoing);
         }
     }

@@ -22,27 +22,33 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes what nobody needs any more: replacements that all neighbors have heard of, what departed replicas left
- * behind that only they could replace, and what this node wrote to counters for the sake of writes that may have been
- * under way.
+ * Garbage collects replication metadata: replacement records that all neighbors have received, the owned writes of
+ * departed replicas, and the reset and takeover metadata that this node keeps in counters for in-flight writes.
  *
- * <p>A replica has departed when it is no member. Its last writes may still be on the way between survivors. Once all
- * members say that they know the same members, have seen the same of everyone who departed, and have the same left of
- * that, nobody can learn more, since nothing is accepted from a node that is no member. Then the first member, whom all
- * agree on, takes over what is left. If another becomes the first, because of who joined or left, it has to hear from
- * all members again, and so of all that was taken over before. Rights to bounded counters are taken over only from
- * replicas that have released them; see {@link BoundedCounter#retired}.
+ * <p>A replica has departed when it is no longer a member, but its last writes may still be traveling between the
+ * survivors. Members are <em>in sync</em> when they report the same membership, the same dots of departed replicas, and
+ * the same remaining writes of those replicas. Once all are in sync, no further writes of departed replicas can appear,
+ * because messages from non-members are rejected.
  *
- * <p>What others wrote before they knew the present members may still be on the way, such as the reset of a counter
- * that is taken over. So each member has to say what it has seen, and all of that must have arrived here.
+ * <p>The first member in node order, on which all agree, then <em>retires</em> the departed replicas by taking over
+ * their remaining writes. If a membership change makes another member the first, it must hear from all members again,
+ * and so receives all earlier takeovers. Rights to bounded counters are taken over only from released replicas; see
+ * {@link BoundedCounter#retired}.
  *
- * <p>Not thread safe: the replicator owns it.
+ * <p>Writes that other members made before they saw the current membership can still be in flight, such as a reset of a
+ * counter that is being taken over. Each member must therefore report its causal context, and all of that context must
+ * have arrived here first.
+ *
+ * <p>Not thread safe; only the replicator uses it.
  */
 final class CrdtGarbageCollector {
-    /** About what one replacement takes in memory. */
+    /** The approximate memory footprint of one replacement record. */
     private static final int REPLACEMENT_BYTES = 256;
 
-    /** For at least so many intervals a replacement is kept for members that are no peers, and so acknowledge nothing. */
+    /**
+     * The minimum number of digest intervals for which a replacement is kept for members that are not peers, since they
+     * send no acknowledgments.
+     */
     private static final int RETENTION_INTERVALS = 10;
 
     private final NodeId self;
@@ -51,15 +57,21 @@ final class CrdtGarbageCollector {
     private final int maxReplacements;
     private final SortedSet<Long> members = new TreeSet<>();
 
-    /** By shard: as it was when its part of {@link #departedHash} was last computed, and that part; null since the members changed. */
+    /**
+     * For each shard, the version from which the cached hash below was computed. Reset to null when the membership
+     * changes.
+     */
     private final @Nullable Shard[] lastHashedShards = new Shard[Key.SHARDS];
 
     private final long[] departedHashes = new long[Key.SHARDS];
 
-    /** Counters to which this node has written more than a total. */
+    /** The counters in which this node has written reset or takeover metadata. */
     private final SortedSet<Key> unsettledCounters = new TreeSet<>();
 
-    /** By shard: what was here when the last such time began, and when the one before did. */
+    /**
+     * The shards' contexts at the start of the current retention period. The next field holds those of the previous
+     * period.
+     */
     private List<CausalContext> recentContexts = Collections.nCopies(Key.SHARDS, CausalContext.EMPTY);
 
     private List<CausalContext> expiredContexts = recentContexts;
@@ -68,13 +80,13 @@ final class CrdtGarbageCollector {
     private long membersHash;
     private boolean isFirstMember = true;
     private long nextRunNanos;
-    /** Whether this node has heard who the members are; when that was long enough ago to believe that these are all. */
+    /** Whether this node has received the membership yet. */
     private boolean hasMembership;
 
     private long stableAtNanos;
-    /** Whether all members were level about the departed when last looked at, and are still the same. */
+    /** Whether all members were in sync at the last check, with a stable membership that has not changed since. */
     private boolean areDeparturesFinal;
-    /** What was said about the departed when {@link #settledReplicas} was made. */
+    /** The departed hash at the time when the settled replicas were last published. */
     private long settledDepartedHash;
 
     private @Nullable SettledReplicas settled;
@@ -101,7 +113,7 @@ final class CrdtGarbageCollector {
         isFirstMember = neighbors.isEmpty() || self.compareTo(neighbors.first()) < 0;
     }
 
-    /** This node has written these dots to a shard. */
+    /** Tracks the counters to which these local writes added reset or takeover metadata. */
     void onLocalWrite(int shardNumber, CausalContext dots) {
         keyspace.shard(shardNumber).forEachOwnedWrite(dots, write -> {
             if (write.key().type().isCounter() && PNCounter.isUnsettled(write.content())) {
@@ -110,7 +122,10 @@ final class CrdtGarbageCollector {
         });
     }
 
-    /** Returns the shards that this node wrote to. While it is held, what departed replicas left stays. */
+    /**
+     * Runs a collection if one is due, and returns the shards that it wrote to. While retirement is blocked, only
+     * replacement records are collected.
+     */
     SortedSet<Integer> tick(long nowNanos, Collection<Neighbor> neighbors, boolean isRetirementBlocked) {
         SortedSet<Integer> writtenShards = new TreeSet<>();
         if (nowNanos - nextRunNanos >= 0) {
@@ -130,13 +145,13 @@ final class CrdtGarbageCollector {
         return writtenShards;
     }
 
-    /** Whether all say the same of members and departed replicas as this node. */
+    /** Returns whether all neighbors report the same membership and departed replicas as this node. */
     boolean areAllInSync(Collection<Neighbor> neighbors) {
         long localHash = departedHash();
         return neighbors.stream().allMatch(neighbor -> neighbor.isInSync(localHash));
     }
 
-    /** Whether the members have been the same for long enough to believe that these are all. */
+    /** Returns whether the membership has been unchanged for long enough to assume that it is complete. */
     boolean isMembershipStable(long nowNanos) {
         return hasMembership && nowNanos - stableAtNanos >= 0;
     }
@@ -155,18 +170,18 @@ final class CrdtGarbageCollector {
         keyspace.setSettledReplicas(settled);
     }
 
-    /** Null if this node was not yet level with all members. */
+    /** Returns the settled replicas, or null if this node has never been in sync with all members. */
     @Nullable
     SettledReplicas settledReplicas() {
         return settled;
     }
 
-    /** Whether no member can learn more of this replica than it has seen. */
+    /** Returns whether the replica has departed and none of its writes can still arrive at any member. */
     boolean hasDepartedForGood(long replica) {
         return areDeparturesFinal && !members.contains(replica);
     }
 
-    /** See {@link ReplicationMessage.Summary}. */
+    /** Returns the hash that members compare to check that they are in sync; see {@link ReplicationMessage.Summary}. */
     long departedHash() {
 
         long sum = membersHash;
@@ -181,7 +196,7 @@ final class CrdtGarbageCollector {
         return sum;
     }
 
-    @SuppressWarnings("ReferenceEquality") // to compare what is in them costs more than the hash
+    @SuppressWarnings("ReferenceEquality") // Comparing the contents would cost more than recomputing the hash.
     private static boolean isDifferentInstance(Shard now, @Nullable Shard before) {
         return now != before;
     }
@@ -223,7 +238,8 @@ final class CrdtGarbageCollector {
                         peers.size() < neighbors.size()
                                 ? seenByAllPeers.intersect(expiredContexts.get(shardNumber))
                                 : seenByAllPeers);
-                // Beyond the buffer: first what is kept only for those who are no peers, then all.
+                // If the buffer limit is exceeded, first drop the records that are kept only for non-peers, and then
+                // all of them.
                 for (CausalContext droppable : List.of(seenByAllPeers, shard.context())) {
                     if (kept + keyspace.shard(shardNumber).replacementCount() > maxReplacements) {
                         keyspace.dropReplacements(shardNumber, droppable);

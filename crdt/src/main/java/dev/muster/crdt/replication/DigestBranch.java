@@ -9,23 +9,23 @@ import java.util.List;
 import java.util.function.ObjIntConsumer;
 
 /**
- * A place in the trie of the digests of a shard: the writes in force whose hashes start with the same bits. It finds writes that
- * one node has and another knows to be replaced, when neither remembers by what.
+ * A node in the digest trie of a shard, which covers the live writes whose hashes start with the same bits. The trie
+ * finds writes that are live on one node but replaced on another, after both have discarded the record of the
+ * replacement.
  *
- * @param depth how many digits the hashes have in common, from 0
- * @param path these digits, four bits each, from the top; the rest is 0
+ * @param depth the number of leading hexadecimal digits that the hashes share; 0 for the root
+ * @param path those digits in the most significant bits, with all other bits zero
  */
 public record DigestBranch(int depth, long path) {
-    /** All of the shard. */
+    /** The branch that covers the whole shard. */
     public static final DigestBranch ROOT = new DigestBranch(0, 0);
 
-    /** Number of branches below each. */
+    /** The number of children of each branch. */
     public static final int CHILDREN = 16;
 
     private static final int BITS_PER_DIGIT = 4;
     private static final int MAX_DEPTH = 15;
 
-    /** Checks the depth and that the path is no longer than that. */
     public DigestBranch {
         if (depth < 0 || depth > MAX_DEPTH || (path & ~pathMask(depth)) != 0) {
             throw new IllegalArgumentException("depth must be 0 to " + MAX_DEPTH
@@ -33,7 +33,10 @@ public record DigestBranch(int depth, long path) {
         }
     }
 
-    /** For each of these branches the sums of the digests below each child. Linear in the shard, as {@link #liveDots} is. */
+    /**
+     * Returns, for each branch, the sum of the write hashes under each of its children. Like {@link #liveDots}, it
+     * takes time linear in the size of the shard.
+     */
     static List<List<Long>> childDigests(Shard shard, List<DigestBranch> branches) {
         long[][] sums = new long[branches.size()][CHILDREN];
         forEachWrite(shard, branches, (write, index) -> {
@@ -45,7 +48,7 @@ public record DigestBranch(int depth, long path) {
                 .toList();
     }
 
-    /** For each of these branches the dots of the writes in force below it, at most so many. */
+    /** Returns, for each branch, the dots of up to {@code maxPerBranch} live writes under it. */
     static List<List<Dot>> liveDots(Shard shard, List<DigestBranch> branches, int maxPerBranch) {
         List<List<Dot>> dots = new ArrayList<>();
         branches.forEach(branch -> dots.add(new ArrayList<>()));
@@ -57,7 +60,7 @@ public record DigestBranch(int depth, long path) {
         return dots;
     }
 
-    /** Calls the visitor with each write in force below one of these branches, and the place of that. */
+    /** Passes each live write under one of the branches to the visitor, with the index of that branch. */
     private static void forEachWrite(Shard shard, List<DigestBranch> branches, ObjIntConsumer<Write> visitor) {
         shard.forEachWrite(shard.context(), write -> {
             long hash = write.hash();
@@ -74,7 +77,7 @@ public record DigestBranch(int depth, long path) {
         return new DigestBranch(depth + 1, path | (long) digit << childShift());
     }
 
-    /** Whether there is no branch below: hardly two writes have so much in common. */
+    /** Returns whether this branch has no children. Two writes are very unlikely to share such a long hash prefix. */
     boolean isDeepest() {
         return depth == MAX_DEPTH;
     }

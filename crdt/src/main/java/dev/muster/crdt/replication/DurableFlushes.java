@@ -8,17 +8,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flushes that wait until this node's writes are in the store. One question to the writer is open at a time, for all that waited when it was
- * made.
+ * Tracks flushes that are waiting for this node's writes to reach the durable log. At most one request to the log
+ * writer is outstanding, and it covers all flushes that were waiting when it was created.
  *
- * <p>Not thread safe: the replicator owns it.
+ * <p>Not thread safe; only the replicator uses it.
  */
 final class DurableFlushes {
-    /** A flush fails at once if so many wait. */
+    /** A new flush fails immediately if this many are already waiting. */
     static final int MAX_WAITING_FLUSHES = 10_000;
 
     private final long retransmitNanos;
-    /** By the numbers of the flushes, which rise. */
+    /** The deadline of each waiting flush, by request ID. IDs increase over time. */
     private final TreeMap<Long, Long> deadlinesNanos = new TreeMap<>();
 
     private final List<WaitOutcome> finished = new ArrayList<>();
@@ -46,7 +46,7 @@ final class DurableFlushes {
                         nowNanos - flush.getValue() >= 0 && finished.add(new WaitOutcome(flush.getKey(), 0, 1, false)));
     }
 
-    /** What to ask the writer now; null if nothing. */
+    /** Returns the request to send to the log writer now, or null if none is due. */
     ReplicationMessage.@Nullable PersistRequest nextPersistRequest(long nowNanos) {
         if (deadlinesNanos.isEmpty()) {
             return null;
@@ -66,7 +66,7 @@ final class DurableFlushes {
         stored.clear();
     }
 
-    /** Hands over the flushes that have ended since the last time. */
+    /** Moves the outcomes of the flushes that have finished since the previous call to the list. */
     void drainOutcomesTo(List<WaitOutcome> outcomes) {
         outcomes.addAll(finished);
         finished.clear();

@@ -22,20 +22,22 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the durable keys in the store. One member writes for all: the first of those that have durable keys (ADR 27).
+ * Keeps the durable keys in the store. One member, the <em>log writer</em>, writes for the whole cluster: the first in
+ * node order among the members that have durable keys (ADR 27).
  *
  * <pre>
- *   CLOSED --is the writer--&gt; OPENING --has the fence--&gt; MERGING --all have answered, and are level--&gt; WRITING
- *      ^------------------------ the log fails, or another member becomes the writer ---------------------'
+ * CLOSED --becomes the writer--&gt; OPENING --has the fence--&gt; MERGING --all replied and are in sync--&gt; WRITING
+ *    ^------------------------- the log fails, or another member becomes the writer ---------------------'
  * </pre>
  *
- * <p>The log may have writes of departed replicas that no member has. Nobody may take over their counters or forget a reset before these
- * are merged, so a new writer is not level with anybody until then; see {@link #isRestoring}.
+ * <p>The log can contain writes of departed replicas that no member has. Their counters must not be taken over, nor
+ * resets discarded, before those writes are merged. A new writer therefore withholds its summaries until then, which
+ * keeps the members from being in sync; see {@link #isRestoring}.
  *
- * <p>Not thread safe: the replicator owns it.
+ * <p>Not thread safe; only the replicator uses it.
  */
 final class DurableKeyWriter {
-    /** How long changes are collected while nobody waits for them. */
+    /** How long changes are batched when no flush is waiting for them. */
     private static final long WRITE_BEHIND_NANOS = Duration.ofMillis(100).toNanos();
 
     private static final int MAX_BACKOFF_DOUBLINGS = 4;
@@ -47,22 +49,21 @@ final class DurableKeyWriter {
     private final long retransmitNanos;
     private final DurableFlushes flushes;
 
-    /** The members that have durable keys. */
     private final TreeSet<NodeId> durableMembers = new TreeSet<>();
 
     private DurableKeyPrefixes prefixes = DurableKeyPrefixes.NONE;
-    /** The latest question of each of them, until it is answered. */
+    /** The latest unacknowledged persist request of each member that has durable keys. */
     private final SortedMap<NodeId, PendingPersist> persistRequests = new TreeMap<>();
 
     private State state = Idle.CLOSED;
     /** Whether this node has merged the log since it became the writer. */
     private boolean hasMerged;
-    /** Whether the log is at work, perhaps for an earlier state. */
+    /** Whether a log task is in progress. It may have been started in an earlier state. */
     private boolean isLogTaskRunning;
 
     private int consecutiveFailures;
     private long reopenAtNanos;
-    /** Below the numbers of {@link ContextQueries}. */
+    /** Challenge IDs count down from here, so that they do not collide with the IDs of {@link ContextQueries}. */
     private long lastChallengeId = -Key.SHARDS;
 
     private Map<Integer, CausalContext> contextsAtClose = Map.of();
@@ -76,7 +77,10 @@ final class DurableKeyWriter {
         OPENING
     }
 
-    /** Each neighbor has to answer a question put after the fence was taken. Nobody answers a node that was removed unawares. */
+    /**
+     * The state in which every neighbor must reply to a challenge sent after the fence was acquired. This stops a node
+     * that was removed without noticing, because members ignore its messages.
+     */
     private static final class Merging implements State {
         final ReplayedLog replayed;
         final SortedSet<NodeId> respondents = new TreeSet<>();
@@ -102,7 +106,7 @@ final class DurableKeyWriter {
         }
     }
 
-    /** Follows the neighbors as the replicator changes them. */
+    /** Creates a writer that shares the replicator's live map of neighbors. */
     DurableKeyWriter(
             NodeId self,
             Keyspace keyspace,
@@ -141,17 +145,23 @@ final class DurableKeyWriter {
         return !durableMembers.isEmpty() && durableMembers.first().equals(self);
     }
 
-    /** Whether this node must not tell what it has of departed replicas, as the log may have more. */
+    /**
+     * Returns whether this node is the writer but has not merged the log yet. It must not send summaries then, because
+     * the log may have more writes of departed replicas.
+     */
     boolean isRestoring() {
         return isLogWriter() && !hasMerged;
     }
 
-    /** Nor does a writer take anything over while the members change: a node that ends may see all others go. */
+    /**
+     * Returns whether departed replicas must not be retired now. That also holds for a writer while the membership is
+     * changing, because a stopping node may see all other members disappear.
+     */
     boolean blocksReplicaRetirement(long nowNanos) {
         return isRestoring() || (isLogWriter() && !garbageCollector.isMembershipStable(nowNanos));
     }
 
-    /** Merges the log if it is time to. Returns the dots that it has brought, by shard. */
+    /** Merges the log into the keyspace once that is safe, and returns the restored dots by shard. */
     SortedMap<Integer, CausalContext> tick(long nowNanos, List<AddressedMessage> outgoing) {
         flushes.expireOverdue(nowNanos);
         if (state instanceof Merging merging) {
@@ -200,7 +210,9 @@ final class DurableKeyWriter {
         }
     }
 
-    /** Answers those whose writes are stored, and asks the writer about this node's. */
+    /**
+     * Acknowledges the persist requests whose writes are stored, and sends this node's own request to the log writer.
+     */
     void exchangePersistMessages(long nowNanos, List<AddressedMessage> outgoing) {
         acknowledgeStoredRequests(outgoing);
         ReplicationMessage.PersistRequest request =
@@ -235,7 +247,7 @@ final class DurableKeyWriter {
                         .allMatch(part -> part.getValue().leq(writing.planner.storedContext(part.getKey())));
     }
 
-    /** What the log is to do now; null if nothing. */
+    /** Returns the next operation to perform on the log, or null if there is none. */
     @Nullable
     LogTask nextLogTask(long nowNanos) {
         if (isLogTaskRunning || !isLogWriter()) {
@@ -266,7 +278,7 @@ final class DurableKeyWriter {
         return commit != null && confirmSeenByNonDurableMembers(commit) ? new LogTask.Append(commit) : null;
     }
 
-    /** The shards with dots that somebody waits for, and that are here but not in the log. */
+    /** Returns the shards with awaited dots that have arrived on this node but are not in the log yet. */
     private Set<Integer> findAwaitedShards(LogCommitPlanner planner) {
         Set<Integer> awaitedShards = new TreeSet<>();
         BiConsumer<Integer, CausalContext> check = (shard, dots) -> {
@@ -280,7 +292,11 @@ final class DurableKeyWriter {
         return awaitedShards;
     }
 
-    /** Such members may be the only ones left, and take counters over without a look at the log. So it is never ahead of them. */
+    /**
+     * Returns whether all members without durable keys have received the commit's changes, and schedules context
+     * queries to those that may not have. The log must never be ahead of such members: they could be the only
+     * survivors, and would take over counters without reading the log.
+     */
     private boolean confirmSeenByNonDurableMembers(LogCommit commit) {
         boolean isSeenByAll = true;
         for (Neighbor neighbor : neighbors.values()) {
@@ -313,14 +329,14 @@ final class DurableKeyWriter {
         }
     }
 
-    /** Nobody knows what the log has now, so it is read again. */
+    /** Closes the log and schedules reopening it with backoff, because its contents are unknown after a failure. */
     void onLogFailed(long nowNanos) {
         isLogTaskRunning = false;
         state = Idle.CLOSED;
         reopenAtNanos = nowNanos + (retransmitNanos << Math.min(MAX_BACKOFF_DOUBLINGS, consecutiveFailures++));
     }
 
-    /** All that is here now is to be stored at once. */
+    /** Requests that everything currently in the keyspace is stored without the write-behind delay. */
     void beginFinalCommit() {
         contextsAtClose = new TreeMap<>();
         for (int shard = 0; shard < Key.SHARDS; shard++) {

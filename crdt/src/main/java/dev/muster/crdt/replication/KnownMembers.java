@@ -9,11 +9,12 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Which incarnations are members now, and which were and are gone for good: an immutable value that follows the membership
- * events. Downing is irreversible, so a downed node counts as gone before it is removed.
+ * An immutable record of the current and the departed members, derived from membership events. Downing is irreversible,
+ * so a downed node counts as departed even before it is removed.
  *
- * @param current joined and not gone
- * @param departed the latest to go, at most {@value #MAX_DEPARTED}; late data of theirs is removed on sight
+ * @param current the nodes that have joined and not departed
+ * @param departed the most recently departed nodes, at most {@value #MAX_DEPARTED}, so that late events and data from
+ *     them can be ignored
  */
 public record KnownMembers(SortedSet<NodeId> current, Set<NodeId> departed) {
     static final int MAX_DEPARTED = 1024;

@@ -5,19 +5,18 @@ import dev.muster.membership.swim.MembershipView;
 import java.util.Collection;
 
 /**
- * What a member does beyond what all releases do, as its roles tell.
+ * The optional replication features of a member, as advertised in its cluster roles.
  *
- * @param durablePrefixes the keys that it wants stored
- * @param canRelay whether it passes changes on in a large cluster
+ * @param durablePrefixes the prefixes of the keys that the member has configured as durable
+ * @param canRelay whether the member forwards changes to its peers in a large cluster
  */
 public record MemberCapabilities(DurableKeyPrefixes durablePrefixes, boolean canRelay) {
-    /** The role of a member that relays. */
+    /** The cluster role of a member that can relay changes. */
     public static final String RELAY_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "relays-data";
 
-    /** Of a member whose roles are not known yet, which lasts for a moment. */
+    /** The capabilities assumed for a member during the short time before its roles are known. */
     static final MemberCapabilities PRESUMED = new MemberCapabilities(DurableKeyPrefixes.NONE, true);
 
-    /** Of a member with these roles. */
     public static MemberCapabilities fromRoles(Collection<String> roles) {
         return new MemberCapabilities(DurableKeyPrefixes.fromRoles(roles), roles.contains(RELAY_ROLE));
     }

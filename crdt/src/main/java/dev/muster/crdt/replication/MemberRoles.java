@@ -8,13 +8,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/** Looks up what members can do. Pekko's view, which has their roles, may lag behind the events. Not thread safe: an actor owns it. */
+/**
+ * Looks up and caches the capabilities of members. The roles come from Pekko's cluster state, which can lag behind the
+ * membership events. Not thread safe; only the replicator actor uses it.
+ */
 public final class MemberRoles {
     private final Supplier<Map<NodeId, Set<String>>> rolesSupplier;
     private final Map<NodeId, MemberCapabilities> cache = new HashMap<>();
     private boolean hasUnknownRoles;
 
-    /** The view gives the roles of those who are members now. */
+    /** Creates a lookup whose supplier returns the roles of the current members. */
     public MemberRoles(Supplier<Map<NodeId, Set<String>>> rolesSupplier) {
         this.rolesSupplier = rolesSupplier;
     }
@@ -30,7 +33,7 @@ public final class MemberRoles {
         return all;
     }
 
-    /** Whether some were presumed the last time, and the view has them now. */
+    /** Returns whether roles are now available for a member whose capabilities were presumed in the previous lookup. */
     boolean haveMissingRolesArrived(Set<NodeId> members) {
         return hasUnknownRoles
                 && rolesSupplier.get().keySet().stream()

@@ -2,11 +2,10 @@ package dev.muster.crdt.replication;
 
 import dev.muster.membership.MembershipEvent;
 
-/** What follows the members as the replicator does. Called by its actor only. */
+/** Receives the same membership events and ticks as the replicator. Only the replicator actor calls it. */
 public interface MembershipObserver {
-    /** A membership event has come. */
     void onMembershipEvent(long nowNanos, MembershipEvent event);
 
-    /** Called now and then. */
+    /** Called once per flush interval. */
     void tick(long nowNanos);
 }

@@ -10,27 +10,32 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the replicator knows about one other node. What is owed to it is a set of dots, not the data, so a node that stays silent
- * costs some intervals a shard however much is written meanwhile. Not thread safe: the replicator owns it.
+ * The replicator's state for one other member. Pending changes are tracked as sets of dots rather than as data, so an
+ * unresponsive member costs only a few intervals per shard, however much is written in the meantime.
+ *
+ * <p>Not thread safe; only the replicator uses it.
  */
 final class Neighbor {
     /**
-     * One message of deltas not yet acknowledged.
+     * A batch of deltas that was sent but not yet acknowledged.
      *
-     * @param pendingDots owed dots it was sent for, by shard
-     * @param contexts all dots whose effect it holds, by shard
+     * @param pendingDots the pending dots for which it was sent, by shard; they become pending again if it is lost
+     * @param contexts all dots that its deltas cover, by shard
      */
     record InFlightBatch(Map<Integer, CausalContext> pendingDots, Map<Integer, CausalContext> contexts, long bytes) {}
 
     final NodeId node;
     final TreeMap<Integer, CausalContext> pendingByShard = new TreeMap<>();
 
-    /** Whether changes and comparisons go to it; see {@link PeerOverlay}. */
+    /** Whether this node sends changes to the neighbor and runs anti-entropy with it; see {@link PeerOverlay}. */
     boolean isPeer;
-    /** It has seen these; by shard. */
+    /** The dots that the neighbor is known to have observed, by shard. */
     private final Map<Integer, CausalContext> seenByShard = new HashMap<>();
 
-    /** What it last said itself, by shard, since it has known the same of departed replicas as now. */
+    /**
+     * The context that the neighbor last reported for each shard. Cleared when the membership or its departed hash
+     * changes.
+     */
     private final Map<Integer, CausalContext> reportedContexts = new HashMap<>();
 
     private final LinkedHashMap<Long, InFlightBatch> inFlight = new LinkedHashMap<>();
@@ -38,28 +43,33 @@ final class Neighbor {
     private long lastBatchId;
 
     long retransmitAtNanos;
-    /** How many times in a row it let the time for an acknowledgement pass. */
+    /** The number of consecutive acknowledgment timeouts. */
     int missedAcks;
 
-    /** The shards of which it is to be asked what it has seen; see {@link ContextQueries}. */
+    /** The shards whose context is to be requested from the neighbor; see {@link ContextQueries}. */
     final BitSet shardsToQuery = new BitSet(0);
-    /** When it may be asked that again. */
+    /** The earliest time for the next context queries. */
     long nextQueryNanos;
 
-    /** When to ask it whether we differ. */
+    /** When the next summary is due. */
     long nextSummaryNanos;
-    /** Whether it is no peer, and waits to hear that we are level. */
+    /** Whether the neighbor is a non-peer that needs a summary to confirm that the two nodes are in sync. */
     boolean awaitsSummary;
-    /** When to tell it next how we differ. */
+    /** The earliest time at which shard hashes may be sent again. */
     long nextShardHashesNanos;
-    /** How many times in a row we did, without having been equal in between. */
+    /** The number of times that shard hashes were sent since the last matching summary. */
     int mismatchRounds;
-    /** Whether its last summary was other than ours, or there was none: twice in a row is no coincidence. */
+    /**
+     * Whether the neighbor's last summary did not match, or none has arrived. A second mismatch in a row triggers a
+     * comparison.
+     */
     boolean mayDiffer = true;
-    /** How many summaries in a row told of no difference. */
+    /** The number of consecutive summary rounds without a difference. */
     int quietRounds;
 
-    /** What it last said about departed replicas; null if nothing since the members changed. */
+    /**
+     * The departed hash that the neighbor last reported, or null if it has reported none since the membership changed.
+     */
     private @Nullable Long reportedDepartedHash;
 
     Neighbor(NodeId node, long nowNanos) {
@@ -74,7 +84,7 @@ final class Neighbor {
         quietRounds = 0;
     }
 
-    /** The members have changed, and so has what somebody may lack of replicas that are gone. */
+    /** Discards the neighbor's reports, because a membership change alters which replicas count as departed. */
     void onMembersChanged(long nowNanos) {
         reportedDepartedHash = null;
         reportedContexts.clear();
@@ -93,20 +103,22 @@ final class Neighbor {
         }
     }
 
-    /** It has all of these, beside what it had. */
+    /** Adds the dots to those that the neighbor is known to have observed. */
     void markSeen(int shard, CausalContext dots) {
         seenByShard.merge(shard, dots, CausalContext::union);
         removePending(shard, dots);
     }
 
-    /** It said itself what it has: we may have thought it had more. */
+    /**
+     * Replaces the known dots with the context that the neighbor reported, which can be smaller than this node assumed.
+     */
     void onContextReported(int shard, CausalContext context) {
         seenByShard.put(shard, context);
         reportedContexts.put(shard, context);
         removePending(shard, context);
     }
 
-    /** It said what it knows about departed replicas; see {@link ReplicationMessage.Summary}. */
+    /** Records the neighbor's departed hash; see {@link ReplicationMessage.Summary}. */
     void onDepartedHashReported(long hash) {
         if (!isInSync(hash)) {
             reportedDepartedHash = hash;
@@ -114,21 +126,24 @@ final class Neighbor {
         }
     }
 
-    /** Whether it says the same about departed replicas. */
+    /** Returns whether the neighbor has reported the same departed hash as this node's. */
     boolean isInSync(long localDepartedHash) {
         return reportedDepartedHash != null && reportedDepartedHash == localDepartedHash;
     }
 
     /**
-     * Whether these dots are among what it said it has, and all of that is here: then it writes nothing more without knowing of
-     * these, and what it wrote before is here.
+     * Returns whether the neighbor's reported context includes the dots and has been fully received here. If so, all
+     * its future writes take those dots into account, and all its earlier writes have arrived.
      */
     boolean hasConfirmed(int shard, CausalContext dots, CausalContext localContext) {
         CausalContext reported = reportedContexts.get(shard);
         return reported != null && dots.leq(reported) && reported.leq(localContext);
     }
 
-    /** Has it asked about a shard unless it has said that it has these dots, or will as a peer. */
+    /**
+     * Schedules a context query for the shard unless the neighbor has already reported these dots or is a peer, which
+     * reports through anti-entropy.
+     */
     void queryUnlessReported(int shard, CausalContext dots) {
         CausalContext reported = reportedContexts.get(shard);
         if (!isPeer && (reported == null || !dots.leq(reported))) {
@@ -162,12 +177,15 @@ final class Neighbor {
         return batch != null;
     }
 
-    /** Whether no earlier message is under way. One that was lost must be sent again however many later ones arrive. */
+    /**
+     * Returns whether no earlier batch is in flight. Only the oldest batch's acknowledgment may restart the retransmit
+     * timer, or later ones could postpone resending a lost batch forever.
+     */
     boolean isOldestInFlight(long batchId) {
         return hasBatchesInFlight() && inFlight.keySet().iterator().next() == batchId;
     }
 
-    /** What is under way counts as lost. */
+    /** Treats all in-flight batches as lost and makes their dots pending again. */
     void requeueInFlight() {
         inFlight.values().forEach(batch -> batch.pendingDots.forEach(this::addPending));
         inFlight.clear();
@@ -182,7 +200,7 @@ final class Neighbor {
         return inFlightBytes;
     }
 
-    /** The dots of a shard that are under way. */
+    /** Returns the dots of the shard that are in unacknowledged batches. */
     CausalContext inFlightDots(int shard) {
         CausalContext inFlightDots = CausalContext.EMPTY;
         for (InFlightBatch batch : inFlight.values()) {

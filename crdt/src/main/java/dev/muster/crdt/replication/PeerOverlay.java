@@ -10,19 +10,22 @@ import java.util.SortedMap;
 import java.util.TreeSet;
 
 /**
- * To whom a node sends changes: its peers. In a small cluster these are all members. In a large one the members stand on four rings, in another
- * order on each, and the peers are those next to it. Such a graph has short paths, stays connected when some fail, and changes in few places
- * when a member comes or goes. Members that agree on who is there are each other's peers.
+ * Selects a node's peers: the members to which it sends changes directly.
+ *
+ * <p>In a small cluster, all members are peers. In a large one, the members are hashed onto four rings, each in a
+ * different order, and a node's peers are its predecessors and successors on those rings. The resulting graph has short
+ * paths, stays connected when some members fail, and changes little when a member joins or leaves. The peer relation is
+ * symmetric among members that agree on the membership.
  */
 final class PeerOverlay {
-    /** Up to so many members, each sends to all. */
+    /** Up to this cluster size, every member sends to all others. */
     static final int MAX_FULL_MESH_SIZE = 32;
 
     private static final int RINGS = 4;
 
     private PeerOverlay() {}
 
-    /** All members, too, if one of them would not pass changes on. */
+    /** Returns the peers of {@code self}. Falls back to all members if any member cannot relay changes. */
     static Set<NodeId> selectPeers(NodeId self, SortedMap<NodeId, MemberCapabilities> members) {
         if (members.size() <= MAX_FULL_MESH_SIZE || !members.values().stream().allMatch(MemberCapabilities::canRelay)) {
             return members.keySet();

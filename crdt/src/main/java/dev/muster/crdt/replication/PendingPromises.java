@@ -14,13 +14,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** The futures of those who wait for the replicator, by the numbers of their requests. Not thread safe: its actor owns it. */
+/**
+ * The futures of callers that are waiting for the replicator, indexed by request ID. Not thread safe; only the
+ * replicator actor uses it.
+ */
 final class PendingPromises {
     private final Map<Long, Promise> promises = new HashMap<>();
     private final Map<Long, Take> takes = new HashMap<>();
     private long lastRequestId;
 
-    /** What was promised to whom, and what to say if it cannot be kept. */
+    /** A caller's future, with the factory for its exception if the request fails. */
     private record Promise(CompletableFuture<Void> future, Function<WaitOutcome, RuntimeException> failureFactory) {}
 
     long registerLevelRequest(Level level, CompletableFuture<Void> future) {
@@ -54,7 +57,10 @@ final class PendingPromises {
         ReplicatorActor.CALLBACK_EXECUTOR.execute(() -> completePromise(promise, outcome));
     }
 
-    /** Whoever was told meanwhile that it failed, or has given up, must not have taken anything. */
+    /**
+     * Completes a take. If the caller's future has already timed out or been completed, the amount is returned to the
+     * counter.
+     */
     private static void completeTake(Take take, TakeResult result, ActorRef<Command> actor) {
         switch (result.status()) {
             case TAKEN -> {

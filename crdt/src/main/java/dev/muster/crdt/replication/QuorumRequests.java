@@ -14,16 +14,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Requests that wait until enough members have seen what this node wrote, or until this node has seen what enough members have, of one
- * shard or of all.
+ * Tracks requests that wait for a number of members: a flush waits until enough members have this node's writes, and a
+ * read or catch-up waits until this node has the writes that enough members have, for one shard or for all.
  *
- * <p>A member that answers a read without having all that this node had when it asked is stale, and gets the rest at once (read
- * repair). What this node learned later may just be on its way there, too.
+ * <p>A member that replies to a read without all the writes that this node had at the start of the read is stale, and
+ * is sent the rest immediately (read repair). Writes that this node received later are not repaired, because they may
+ * still be in flight to that member.
  *
- * <p>Not thread safe: the replicator owns it.
+ * <p>Not thread safe; only the replicator uses it.
  */
 final class QuorumRequests {
-    /** How many ended reads are remembered, so that late answers to them are still looked at. */
+    /** The number of finished reads that are kept, so that late replies still trigger read repair. */
     private static final int MAX_FINISHED_READS = 256;
 
     private final Keyspace keyspace;
@@ -51,7 +52,7 @@ final class QuorumRequests {
 
         abstract boolean isSatisfiedBy(Neighbor neighbor);
 
-        /** How far it is. */
+        /** Returns how many members currently satisfy the request, and how many are needed. */
         WaitOutcome progress(Collection<Neighbor> neighbors) {
             int members = neighbors.size() + 1;
             int needed = level.needed(members);
@@ -64,7 +65,7 @@ final class QuorumRequests {
     }
 
     private static final class Flush extends Request {
-        /** By shard: what this node had written. */
+        /** This node's writes at the time of the request, by shard. */
         private final List<CausalContext> localWrites;
 
         private long nextQueryNanos;
@@ -75,7 +76,10 @@ final class QuorumRequests {
             this.localWrites = localWrites;
         }
 
-        /** Members that are no peers get the writes from others, and acknowledge nothing to this node. */
+        /**
+         * Schedules context queries to a non-peer, which receives the writes through relays and sends no
+         * acknowledgments to this node.
+         */
         void scheduleQueries(Neighbor neighbor) {
             for (int shard = 0; !neighbor.isPeer && shard < localWrites.size(); shard++) {
                 if (!localWrites.get(shard).leq(neighbor.seenDots(shard))) {
@@ -97,9 +101,9 @@ final class QuorumRequests {
 
     private final class Read extends Request {
         private final int shard;
-        /** What this node had seen when it asked. */
+        /** This node's context for the shard when the read started. */
         private final CausalContext contextAtStart;
-        /** What the members say they have seen. */
+        /** The context that each member reported. */
         private final TreeMap<NodeId, CausalContext> replies = new TreeMap<>();
 
         private long nextQueryNanos;
@@ -117,7 +121,7 @@ final class QuorumRequests {
             return context != null && context.leq(keyspace.shard(shard).context());
         }
 
-        /** Those that have not answered, and again those that had more than has arrived since. */
+        /** Queries the neighbors that have not replied, and those whose reported writes have not all arrived yet. */
         void sendQueries(Collection<Neighbor> neighbors, List<AddressedMessage> outgoing) {
             for (Neighbor neighbor : neighbors) {
                 if (!isSatisfiedBy(neighbor)) {
@@ -133,7 +137,10 @@ final class QuorumRequests {
             super(requestId, deadlineNanos, level);
         }
 
-        /** All peers together stand for the other members, whose data comes through them. */
+        /**
+         * Counts the request as satisfied once all peers are, because the data of all other members arrives through
+         * them.
+         */
         @Override
         WaitOutcome progress(Collection<Neighbor> neighbors) {
             WaitOutcome counted = super.progress(neighbors);
@@ -142,7 +149,7 @@ final class QuorumRequests {
             return hasAll ? new WaitOutcome(requestId, counted.needed(), counted.needed(), false) : counted;
         }
 
-        /** Neighbors say what they have whenever they are compared with. */
+        /** No query is needed, because neighbors report their contexts during anti-entropy. */
         @Override
         boolean isSatisfiedBy(Neighbor neighbor) {
             for (int shard = 0; shard < Key.SHARDS; shard++) {
@@ -181,7 +188,7 @@ final class QuorumRequests {
         }
     }
 
-    /** Gets from the neighbor what it has and this node lacks, and gives it what it lacks. */
+    /** Handles a reply to a read: fetches the writes that this node lacks, and queues those that the neighbor lacks. */
     void onContextReply(
             long nowNanos, Neighbor from, ReplicationMessage.ContextReply reply, List<AddressedMessage> outgoing) {
         Read read = waiting.get(reply.queryId()) instanceof Read found ? found : finishedReads.get(reply.queryId());
@@ -197,7 +204,7 @@ final class QuorumRequests {
         }
     }
 
-    /** The requests that have ended, which are forgotten. */
+    /** Removes the finished requests and returns their outcomes. */
     List<WaitOutcome> drainOutcomes(long nowNanos, Collection<Neighbor> neighbors) {
         List<WaitOutcome> outcomes = new ArrayList<>();
         for (Iterator<Request> requests = waiting.values().iterator(); requests.hasNext(); ) {

@@ -12,16 +12,19 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * The wire format of {@link Envelope}: version, sender, receiver, kind of message, body. Equal envelopes have equal bytes.
- * Every length is bounded before anything is allocated for it.
+ * The wire format of {@link Envelope}: version, sender, receiver, message kind and body. Equal envelopes have equal
+ * bytes. Every length is checked against a limit before memory is allocated for it.
  */
 final class ReplicationCodec {
-    /** No frame we send is larger, and none is read that is. Those of Artery have 256 KiB by default, with a header. */
+    /**
+     * The size limit for both sent and received frames. It leaves room for a header in Artery's default frame size of
+     * 256 KiB.
+     */
     static final int MAX_FRAME_BYTES = 240 << 10;
 
     private static final int WIRE_VERSION = 2;
 
-    /** The least a part of a message of deltas takes. */
+    /** The minimum encoded size of one shard's delta. */
     private static final int MIN_SHARD_DELTA_BYTES = 5;
 
     private static final int MIN_BRANCH_BYTES = 9;
@@ -50,9 +53,9 @@ final class ReplicationCodec {
     }
 
     /**
-     * Reads what {@link #encode} wrote.
+     * Decodes a frame written by {@link #encode}.
      *
-     * @throws MalformedFrameException if the bytes are no such frame
+     * @throws MalformedFrameException if the bytes are not a valid frame
      */
     static Envelope decode(byte[] bytes) {
         if (bytes.length > MAX_FRAME_BYTES) {
@@ -67,7 +70,7 @@ final class ReplicationCodec {
             long senderUid = reader.readFixed64();
             return new Envelope(senderUid, reader.readFixed64(), readMessage(reader, senderUid));
         } catch (IllegalArgumentException outOfRange) {
-            // The values check themselves; what they refuse cannot have been written by one of us.
+            // The message records validate their arguments, so a rejected value cannot have come from a valid sender.
             throw new MalformedFrameException("Frame contains an invalid value: " + outOfRange.getMessage());
         }
     }

@@ -6,62 +6,62 @@ import dev.muster.crdt.causal.Key;
 import java.util.List;
 
 /**
- * What replicators say to each other. Each message may be lost, doubled or overtaken. Data travels as {@link Deltas} until
- * acknowledged: what a node wrote itself unasked, and everything else to whoever asks for it:
+ * A message between replicators. Any message can be lost, duplicated or reordered.
+ *
+ * <p>Data travels as {@link Deltas}, which are resent until acknowledged. A node pushes its own writes. Everything else
+ * is pulled through anti-entropy:
  *
  * <ol>
- *   <li>The asker sends a {@link Summary}. If it equals the answerer's, nothing happens.
- *   <li>Otherwise the answerer sends its {@link ShardHashes}.
- *   <li>The asker sends what it has {@link FetchMissing} in the shards that differ.
- *   <li>The answerer sends deltas with the dots that are missing there. If none is, yet the shards differ, it sends a level of
- *       its trie of digests, {@link BranchDigests}. The asker {@link ExpandBranches}s them down to few writes it has {@link CheckDots} about, and
- *       is told which of them are replaced.
+ *   <li>The initiator sends a {@link Summary}. If it matches the responder's state, the exchange ends.
+ *   <li>Otherwise the responder sends its {@link ShardHashes}.
+ *   <li>The initiator sends {@link FetchMissing} with its causal context for each shard that differs.
+ *   <li>The responder sends deltas for the dots that the initiator lacks.
+ *   <li>If the contexts are equal but the shards still differ, the responder sends one level of its digest trie as
+ *       {@link BranchDigests}. The initiator descends with {@link ExpandBranches} until few writes remain, sends those
+ *       in {@link CheckDots}, and receives the ones that were replaced as dead dots.
  * </ol>
  */
 public sealed interface ReplicationMessage {
     /**
-     * Data to join.
+     * A batch of deltas for the receiver to merge.
      *
-     * @param batchId by which the receiver acknowledges it
-     * @param parts at most one per shard
+     * @param batchId the ID that the receiver returns in its acknowledgment
+     * @param parts at most one delta per shard
      */
     record Deltas(long batchId, List<ShardDelta> parts) implements ReplicationMessage {
-        /** Copies the list. */
         public Deltas {
             parts = List.copyOf(parts);
         }
     }
 
-    /** A delta of one shard. */
+    /** The delta for one shard. */
     record ShardDelta(int shard, Delta delta) {
-        /** Checks the shard. */
         public ShardDelta {
             requireValidShard(shard);
         }
     }
 
-    /** The deltas with this number were joined. */
+    /** Acknowledges that the batch of deltas with this ID was merged. */
     record Ack(long batchId) implements ReplicationMessage {}
 
     /**
-     * Do we differ?
+     * Starts an anti-entropy round with a hash of the sender's entire state.
      *
-     * @param salt of the hash, another each time
-     * @param hash of everything the asker holds
-     * @param departedHash hash of who the members are, of all that the asker has seen of replicas that are none, and of what is left
-     *     of that to take over
-     * @param isInSync whether the asker has heard the same of departed replicas from whom it asks
+     * @param salt the salt of {@code hash}, which changes in each round
+     * @param hash the hash of all the sender's shards
+     * @param departedHash a hash of the membership, of the dots that the sender has observed from departed replicas,
+     *     and of their writes that are still to be taken over
+     * @param isInSync whether the sender has already received the same {@code departedHash} from the receiver
      */
     record Summary(long salt, long hash, long departedHash, boolean isInSync) implements ReplicationMessage {}
 
     /**
-     * We differ; these are my shards.
+     * The reply to a summary that did not match, with the hash of each of the sender's shards.
      *
-     * @param salt as in the summary
-     * @param hashes one per shard
+     * @param salt the salt from the summary
+     * @param hashes one hash per shard
      */
     record ShardHashes(long salt, List<Long> hashes) implements ReplicationMessage {
-        /** Checks the number and copies the list. */
         public ShardHashes {
             hashes = List.copyOf(hashes);
             if (hashes.size() != Key.SHARDS) {
@@ -71,27 +71,26 @@ public sealed interface ReplicationMessage {
     }
 
     /**
-     * This is what I have of shards in which we differ; send me what I lack.
+     * Requests the writes to a shard that the sender lacks.
      *
-     * @param salt of the hash
-     * @param hash of the shard
-     * @param context all dots the asker has seen, or a part of them
+     * @param salt the salt of {@code hash}
+     * @param hash the hash of the sender's shard
+     * @param context the dots that the sender has observed, truncated if there are too many runs
      */
     record FetchMissing(int shard, long salt, long hash, CausalContext context) implements ReplicationMessage {
-        /** Checks the shard. */
         public FetchMissing {
             requireValidShard(shard);
         }
     }
 
     /**
-     * We have seen the same in this shard, yet it differs; these are the digests below one branch of mine.
+     * One level of the sender's digest trie, sent when two nodes have equal contexts for a shard but different live
+     * writes.
      *
-     * @param branch where in the trie
-     * @param sums one per child of the branch
+     * @param branch the position in the trie
+     * @param sums the digest of each child of the branch
      */
     record BranchDigests(int shard, DigestBranch branch, List<Long> sums) implements ReplicationMessage {
-        /** Checks the shard, the branch and the number of sums and copies the list. */
         public BranchDigests {
             requireValidShard(shard);
             requireHasChildren(branch);
@@ -104,12 +103,11 @@ public sealed interface ReplicationMessage {
     }
 
     /**
-     * We differ below these branches; tell me more.
+     * Requests the child digests of branches in which the two nodes differ.
      *
-     * @param branches at most as many as a branch has children
+     * @param branches at most {@link DigestBranch#CHILDREN} branches
      */
     record ExpandBranches(int shard, List<DigestBranch> branches) implements ReplicationMessage {
-        /** Checks the shard and the branches and copies the list. */
         public ExpandBranches {
             requireValidShard(shard);
             branches = List.copyOf(branches);
@@ -118,40 +116,37 @@ public sealed interface ReplicationMessage {
     }
 
     /**
-     * These writes are in force here; which of them are not?
+     * Asks which of these writes, which are live on the sender, have been replaced on the receiver.
      *
-     * @param dots of the writes
+     * @param dots the dots of the writes
      */
     record CheckDots(int shard, CausalContext dots) implements ReplicationMessage {
-        /** Checks the shard. */
         public CheckDots {
             requireValidShard(shard);
         }
     }
 
     /**
-     * What have you seen of this shard?
+     * Requests the receiver's causal context for a shard.
      *
-     * @param queryId by which the answer names the question
+     * @param queryId the ID that the receiver returns in its reply
      */
     record ContextQuery(long queryId, int shard) implements ReplicationMessage {
-        /** Checks the shard. */
         public ContextQuery {
             requireValidShard(shard);
         }
     }
 
-    /** The answer to {@link ContextQuery}. */
+    /** The reply to {@link ContextQuery}. */
     record ContextReply(long queryId, CausalContext context) implements ReplicationMessage {}
 
     /**
-     * Give me rights to a bounded counter.
+     * Asks the receiver to transfer rights to a bounded counter.
      *
-     * @param name of its key
-     * @param amount positive; how much the asker needs beside what it has
+     * @param name the name of the counter's key
+     * @param amount the positive amount of rights that the sender still lacks
      */
     record RightsRequest(String name, long amount) implements ReplicationMessage {
-        /** Checks that there is a name and something is wanted. */
         public RightsRequest {
             if (name.isEmpty() || amount < 1) {
                 throw new IllegalArgumentException(
@@ -161,12 +156,12 @@ public sealed interface ReplicationMessage {
     }
 
     /**
-     * Tell me when my writes are in the store. Only for members with durable keys, which earlier releases cannot have.
+     * Asks the log writer to reply once the sender's writes are in the store. It is exchanged only between members with
+     * durable keys, so earlier releases, which have none, never receive it.
      *
-     * @param lastSequences by shard: the number of the asker's last write, or 0
+     * @param lastSequences the sequence number of the sender's last write to each shard, or 0 if there is none
      */
     record PersistRequest(long requestId, List<Long> lastSequences) implements ReplicationMessage {
-        /** Checks the numbers and copies the list. */
         public PersistRequest {
             lastSequences = List.copyOf(lastSequences);
             if (lastSequences.size() != Key.SHARDS || lastSequences.stream().anyMatch(last -> last < 0)) {
@@ -176,7 +171,7 @@ public sealed interface ReplicationMessage {
         }
     }
 
-    /** The answer to {@link PersistRequest}. */
+    /** The reply to {@link PersistRequest}, which confirms that the writes are stored. */
     record PersistAck(long requestId) implements ReplicationMessage {}
 
     private static void requireHasChildren(DigestBranch branch) {

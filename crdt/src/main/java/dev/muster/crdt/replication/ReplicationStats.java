@@ -3,7 +3,10 @@ package dev.muster.crdt.replication;
 import dev.muster.crdt.CrdtMetrics;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts of everything that is sent, received or dropped; written by the actor, read by anyone. */
+/**
+ * Counts the messages that the replicator sends, receives and drops. The actor updates the counts, and any thread can
+ * read them.
+ */
 public final class ReplicationStats {
     final LongAdder sent = new LongAdder();
     final LongAdder received = new LongAdder();

@@ -25,18 +25,21 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Keeps the shards of this node equal to those of its neighbors.
+ * The state machine that keeps this node's shards convergent with those of the other members.
  *
- * <p>Each node sends what it wrote to its peers, until acknowledged. What is owed to one is remembered as a set of
- * dots; the data is taken from the shard when it is sent, so what was replaced meanwhile never travels. Where not all members
- * are peers (see {@link PeerOverlay}), a node passes on what it receives, but not back (BP in Enes et al. 2019), nor what it knew
- * already (RR). A peer that missed something finds out by {@link CrdtAntiEntropy}.
+ * <p>Each node sends its writes to its peers until they are acknowledged. Pending changes are tracked per peer as a set
+ * of dots, and the data is read from the shard at send time, so a write that has been replaced in the meantime is never
+ * sent.
  *
- * <p>Not thread safe: an actor owns it.
+ * <p>When not all members are peers (see {@link PeerOverlay}), a node also relays what it receives. It does not send a
+ * delta back to its origin (BP in Enes et al. 2019), and does not relay what it already had (RR). A peer that missed
+ * changes is repaired by {@link CrdtAntiEntropy}.
+ *
+ * <p>Not thread safe; {@link ReplicatorActor} drives it.
  */
 @Pure
 public final class Replicator {
-    /** A message exceeds this by one write with what it replaced at most, so it fits into a frame. */
+    /** A message exceeds this size by at most one write and its replacement, so it always fits in a frame. */
     static final int TARGET_MESSAGE_BYTES = 128 << 10;
 
     private static final int RUN_BYTES = 16;
@@ -57,10 +60,10 @@ public final class Replicator {
 
     private List<Neighbor> peers = List.of();
     private SortedMap<NodeId, MemberCapabilities> lastMembers = Collections.emptySortedMap();
-    /** By shard: the last of our own writes the neighbors have been told of, or are owed. */
+    /** For each shard, the sequence number of the last local write that has been queued for the peers. */
     private final long[] lastAnnouncedSequences = new long[Key.SHARDS];
 
-    /** A replicator without neighbors. The replica it writes as is the uid of the node. */
+    /** Creates a replicator without neighbors. It uses the node's uid as its replica ID. */
     public Replicator(NodeId self, Keyspace keyspace, CrdtSettings settings, RandomGenerator random) {
         this.self = self;
         this.keyspace = keyspace;
@@ -74,10 +77,11 @@ public final class Replicator {
         this.durableWriter = new DurableKeyWriter(self, keyspace, garbageCollector, neighbors, retransmitNanos);
     }
 
-    /** The members to keep equal with from now on, and this node for as long as it is one. */
+    /** Sets the members with which to replicate. The map includes this node as long as it is a member. */
     public void onMembersChanged(long nowNanos, SortedMap<NodeId, MemberCapabilities> members) {
         if (members.equals(lastMembers)) {
-            // One may be reachable again. To become level anew would cost messages to all.
+            // The set of members is unchanged, but a peer may be reachable again. Compare with the peers only, because
+            // a full resynchronization would message every member.
             peers.forEach(peer -> peer.scheduleSummaryNow(nowNanos));
             return;
         }
@@ -97,7 +101,7 @@ public final class Replicator {
         durableWriter.onMembersChanged(members);
     }
 
-    /** This node wrote to a shard; the keyspace already holds it. Sent with the next tick. */
+    /** Queues this node's new writes to the shard, which are already in the keyspace, for sending on the next tick. */
     public void onLocalWrite(int shardNumber) {
         long last = keyspace.shard(shardNumber).context().last(self.uid());
         if (last > lastAnnouncedSequences[shardNumber]) {
@@ -108,7 +112,7 @@ public final class Replicator {
         }
     }
 
-    /** Sends what is owed, what was not acknowledged in time, and due summaries. Call every flush interval. */
+    /** Sends pending deltas, retransmissions and due summaries. Must be called once per flush interval. */
     public List<AddressedMessage> tick(long nowNanos) {
         List<AddressedMessage> outgoing = new ArrayList<>();
         durableWriter.tick(nowNanos, outgoing).forEach((shardNumber, restored) -> {
@@ -136,27 +140,33 @@ public final class Replicator {
         return outgoing;
     }
 
-    /** What is to be done with the log of durable keys. Call after each tick and message, and tell how it ends. */
+    /**
+     * Returns the next operation to perform on the durable log, if any. Call it after each tick and message, and report
+     * the result with one of the {@code onLog} methods.
+     */
     public Optional<LogTask> nextLogTask(long nowNanos) {
         return Optional.ofNullable(durableWriter.nextLogTask(nowNanos));
     }
 
-    /** The log is open, and has this. */
+    /** Reports that the log was opened and replayed. */
     public void onLogOpened(long nowNanos, ReplayedLog replayed) {
         durableWriter.onLogOpened(nowNanos, replayed);
     }
 
-    /** The commit is in the log. Those who wait for it are told with the next tick. */
+    /** Reports that the commit was stored. Waiting flushes are notified on the next tick. */
     public void onLogAppended(LogCommit commit) {
         durableWriter.onLogAppended(commit);
     }
 
-    /** The task has failed, or nobody knows. */
+    /** Reports that a log operation failed or that its outcome is unknown. */
     public void onLogFailed(long nowNanos) {
         durableWriter.onLogFailed(nowNanos);
     }
 
-    /** Asks to be told in {@link #drainOutcomes} when enough members have all that this node has written so far. */
+    /**
+     * Starts waiting until enough members have all of this node's writes so far. {@link #drainOutcomes()} returns the
+     * outcome.
+     */
     public void requestFlush(long nowNanos, long requestId, Level level, Duration timeout) {
         if (level.equals(Level.STORED)) {
             durableWriter.flushes().add(requestId, nowNanos + timeout.toNanos(), lastAnnouncedSequences);
@@ -169,32 +179,46 @@ public final class Replicator {
         quorumRequests.addFlush(nowNanos, requestId, level, nowNanos + timeout.toNanos(), written);
     }
 
-    /** Asks to be told in {@link #drainOutcomes} when this node has all that enough members have seen of a shard. */
+    /**
+     * Starts waiting until this node has all writes to the shard that enough members have observed.
+     * {@link #drainOutcomes()} returns the outcome.
+     */
     public void requestRead(long nowNanos, long requestId, Level level, Duration timeout, int shard) {
         quorumRequests.addRead(nowNanos, requestId, level, nowNanos + timeout.toNanos(), shard);
     }
 
-    /** Asks to be told in {@link #drainOutcomes} when this node has all that enough members have said they have. */
+    /**
+     * Starts waiting until this node has all writes that enough members have reported. {@link #drainOutcomes()} returns
+     * the outcome.
+     */
     public void requestCatchUp(long nowNanos, long requestId, Level level, Duration timeout) {
         quorumRequests.addCatchUp(requestId, level, nowNanos + timeout.toNanos());
     }
 
-    /** Asks to be told in {@link #drainOutcomes} when this node has seen all that the token covers. */
+    /**
+     * Starts waiting until this node has all writes that the token covers. {@link #drainOutcomes()} returns the
+     * outcome.
+     */
     public void requestCatchUp(long nowNanos, long requestId, SessionToken token, Duration timeout) {
         sessionCatchUps.addCatchUp(requestId, token, nowNanos + timeout.toNanos());
     }
 
-    /** Asks to be told in {@link #drainTakeResults} when an amount was taken from a bounded counter, or could not be. */
+    /** Starts taking an amount from a bounded counter. {@link #drainTakeResults} returns the result. */
     public void requestTake(long nowNanos, long requestId, Key key, long amount, Duration timeout) {
         rights.addTake(nowNanos, requestId, key, amount, timeout);
     }
 
-    /** The amounts that were taken, or could not be, since the last time. Call after each tick and message. */
+    /**
+     * Returns the results of the takes that have finished since the previous call. Call it after each tick and message.
+     */
     public List<TakeResult> drainTakeResults(long nowNanos) {
         return rights.drainResults(nowNanos);
     }
 
-    /** The requests that have ended since the last time. Call after each tick and message. */
+    /**
+     * Returns the outcomes of the requests that have finished since the previous call. Call it after each tick and
+     * message.
+     */
     public List<WaitOutcome> drainOutcomes(long nowNanos) {
         List<WaitOutcome> outcomes = quorumRequests.drainOutcomes(nowNanos, neighbors.values());
         outcomes.addAll(sessionCatchUps.drainOutcomes());
@@ -203,8 +227,9 @@ public final class Replicator {
     }
 
     /**
-     * Gives the rights to bounded counters away, and sends each neighbor what it is owed, whatever it has still to
-     * acknowledge: at most the buffer each. Keep on ticking and receiving afterwards, until {@link #isFullyDrained} or for as long as there is time.
+     * Begins a graceful shutdown: releases this node's rights to bounded counters and sends each neighbor its pending
+     * deltas, up to the buffer size, without waiting for acknowledgments. Keep calling {@link #tick} and
+     * {@link #receive} afterward, until {@link #isFullyDrained} returns true or time runs out.
      */
     public List<AddressedMessage> close(long nowNanos) {
         rights.releaseOwnRights().forEach(this::onLocalWrite);
@@ -214,14 +239,17 @@ public final class Replicator {
         return outgoing;
     }
 
-    /** Whether every neighbor has acknowledged all it was owed, and the log has what this node was to store. */
+    /**
+     * Returns whether every neighbor has acknowledged all pending deltas and this node has nothing left to store in the
+     * log.
+     */
     public boolean isFullyDrained() {
         return durableWriter.isFinalCommitStored()
                 && neighbors.values().stream()
                         .allMatch(neighbor -> neighbor.pendingByShard.isEmpty() && !neighbor.hasBatchesInFlight());
     }
 
-    /** A message from a node. Nothing is taken from a node that is no neighbor: it is not yet, or no longer, a member. */
+    /** Handles a message from another node. Messages from nodes that are not yet, or no longer, members are ignored. */
     public List<AddressedMessage> receive(long nowNanos, NodeId from, ReplicationMessage message) {
         List<AddressedMessage> outgoing = new ArrayList<>();
         Neighbor neighbor = neighbors.get(from);
@@ -254,7 +282,6 @@ public final class Replicator {
         return outgoing;
     }
 
-    /** Bytes sent that no neighbor has acknowledged yet. */
     public long unacknowledgedBytes() {
         return neighbors.values().stream().mapToLong(Neighbor::inFlightBytes).sum();
     }
@@ -323,8 +350,9 @@ public final class Replicator {
     }
 
     /**
-     * Dots of which nobody remembers what replaced them go last, when the neighbor has all that is in force: it must not take
-     * them for seen and lack what came in their place.
+     * Builds the next delta for a neighbor. Dots whose replacement record was discarded are sent last, as dead dots,
+     * after all live writes are acknowledged. Otherwise the neighbor could drop a write before it has the one that
+     * replaced it.
      */
     private Delta deltaForPendingDots(Neighbor to, int shardNumber, CausalContext pending, int maxBytes) {
         Shard shard = keyspace.shard(shardNumber);

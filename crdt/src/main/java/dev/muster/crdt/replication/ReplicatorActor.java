@@ -42,19 +42,23 @@ import org.apache.pekko.pattern.Patterns;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives {@link Replicator}: turns frames, membership events and ticks into calls, and what it sends into frames. One per node, at
- * the same path on each, so that no directory is needed.
+ * The actor that drives {@link Replicator}. It passes frames, membership events and timer ticks to the state machine,
+ * and sends the resulting messages. There is one per node, at the same path on every node, so no lookup service is
+ * needed.
  */
 public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Command> implements LogTask.Handler {
-    /** Name below the system guardian. */
+    /** The actor's name under the system guardian. */
     public static final String NAME = "muster-crdt";
 
-    /** How long a closing node waits for acknowledgements. */
+    /** How long a closing node waits for acknowledgments. */
     public static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
     private static final Duration IDENTIFY_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Where promises are kept: what users attach to them may block, and applications block the threads of Pekko's dispatchers. */
+    /**
+     * The executor on which callers' futures are completed. It is separate from Pekko's dispatchers, because user
+     * callbacks may block and applications may exhaust those dispatchers.
+     */
     public static final Executor CALLBACK_EXECUTOR = Executors.newCachedThreadPool(task -> {
         Thread thread = new Thread(task, "muster-crdt-answers");
         thread.setDaemon(true);
@@ -77,16 +81,16 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     private KnownMembers knownMembers = KnownMembers.EMPTY;
 
     /**
-     * What the actor has of its node beside the data.
+     * The actor's collaborators, other than the store.
      *
-     * @param log null if this node has no durable keys
+     * @param log the client of the durable log, or null if this node has no durable keys
      */
     public record Dependencies(
             MembershipObserver presence,
             MemberRoles roles,
             @Nullable DurableLogClient log) {}
 
-    /** What the actor understands. */
+    /** A message that the actor accepts. */
     public sealed interface Command
             permits Envelope,
                     MalformedFrame,
@@ -104,42 +108,42 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
                     Tick {}
 
     /**
-     * A frame that could not be decoded arrived.
+     * Reports a received frame that could not be decoded.
      *
-     * @param reason what was wrong with it
+     * @param reason a description of the decoding error
      */
     record MalformedFrame(String reason) implements Command {}
 
-    /** A member came, changed or went. */
+    /** Reports that a member joined, left or changed its status. */
     public record MembershipChanged(MembershipEvent event) implements Command {}
 
-    /** A peer said which actor it is, or did not in time. */
+    /** The exact reference to another node's replicator, which is empty if the lookup failed or timed out. */
     private record PeerIdentified(NodeId node, Optional<org.apache.pekko.actor.ActorRef> actor) implements Command {}
 
-    /** A task of the log has ended; this tells the replicator how. */
+    /** Reports that a log task has finished, with a callback that passes its result to the replicator. */
     private record LogTaskFinished(Consumer<Replicator> resultHandler) implements Command {}
 
-    /** Keep the promise once enough members have what this node has written. */
+    /** Completes the promise once enough members have received this node's writes. */
     public record Flush(Level level, Duration timeout, CompletableFuture<Void> promise) implements Command {}
 
-    /** Keep the promise once this node has what enough members have seen of a shard. */
+    /** Completes the promise once this node has all writes to the shard that enough members have observed. */
     public record Read(int shard, Level level, Duration timeout, CompletableFuture<Void> promise) implements Command {}
 
-    /** Keep the promise once an amount was taken from a bounded counter. */
+    /** Takes an amount from a bounded counter, and completes the promise with whether that succeeded. */
     public record Take(Key key, long amount, Duration timeout, CompletableFuture<Boolean> promise) implements Command {}
 
-    /** Nobody wants what was taken from a bounded counter any more. */
+    /** Returns a taken amount to a bounded counter, because the caller's future had already been completed. */
     public record UndoTake(Key key, long amount) implements Command {}
 
-    /** Keep the promise once this node has seen all that the token covers. */
+    /** Completes the promise once this node has all writes that the token covers. */
     public record CatchUpWithToken(SessionToken token, Duration timeout, CompletableFuture<Void> promise)
             implements Command {}
 
-    /** Keep the promise once this node has all that enough members have. */
+    /** Completes the promise once this node has all writes that enough members have. */
     public record CatchUpWithMembers(Level level, Duration timeout, CompletableFuture<Void> promise)
             implements Command {}
 
-    /** Send what is left and stop once it is acknowledged, or after {@link #CLOSE_TIMEOUT}. */
+    /** Sends the remaining writes, and stops the actor once they are acknowledged or after {@link #CLOSE_TIMEOUT}. */
     public enum Close implements Command {
         INSTANCE
     }
@@ -172,9 +176,9 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     /**
-     * The actor, not yet closing.
+     * Creates the actor's initial behavior.
      *
-     * @param stopped completed when the actor has stopped
+     * @param stopped a future that is completed when the actor has stopped
      */
     public static Behavior<Command> create(
             NodeId self,
@@ -210,7 +214,10 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
                 .build();
     }
 
-    /** What it does between being closed and being stopped: of what is written from now on, only amounts given back are sent. */
+    /**
+     * Returns the behavior between {@link Close} and termination. New local writes are no longer replicated, except for
+     * undone takes.
+     */
     private Receive<Command> closingBehavior() {
         return newReceiveBuilder()
                 .onMessage(Tick.class, tick -> stopIfDrained(runReplicatorTick()))
@@ -367,8 +374,9 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     /**
-     * By path alone, which reaches whatever incarnation is there; the uid in the envelope tells them apart. Pekko abbreviates the names of
-     * receivers it sends to often, but only of exact ones, so the peer is asked for its own.
+     * Resolves another node's replicator by path. That reaches any incarnation at the address, so the envelope carries
+     * the intended uid. Pekko compresses frequently used recipients only for exact references, so this method also
+     * requests the exact reference in the background.
      */
     private ActorRef<Command> resolveRemoteReplicator(NodeId node) {
         String path = getContext().getSystem().address().protocol() + "://"
@@ -383,7 +391,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         return peer;
     }
 
-    /** Without an answer it is asked again with the next message. */
+    /** Caches the exact reference. If there is none, the entry is removed so that the next send repeats the lookup. */
     private Behavior<Command> onPeerIdentified(PeerIdentified peer) {
         peer.actor()
                 .ifPresentOrElse(

@@ -4,8 +4,8 @@ import dev.muster.membership.wire.MalformedFrameException;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /**
- * Puts {@link Envelope}s on the wire. A malformed frame becomes a message that the replicator counts, so it neither ends a
- * connection nor goes unnoticed.
+ * The Pekko serializer for {@link Envelope}. A malformed frame is deserialized to a message that the replicator counts,
+ * so it neither breaks the connection nor goes unnoticed.
  */
 public final class ReplicatorSerializer extends SerializerWithStringManifest {
     private static final int IDENTIFIER = 1_297_302_004;

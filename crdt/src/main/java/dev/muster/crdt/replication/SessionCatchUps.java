@@ -11,13 +11,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Sessions that wait until this node has seen what they have. Mostly that is on its way already. What has not come with the next tick
- * is asked for, once for all who wait for a shard, so that tokens somebody made up cost little.
+ * Tracks client sessions that are waiting for this node to receive the writes that their tokens cover. Those writes are
+ * usually already in flight. Any that are still missing at the next tick are fetched once per shard for all waiting
+ * sessions, so forged tokens cost little.
  *
- * <p>Not thread safe: the replicator owns it.
+ * <p>Not thread safe; only the replicator uses it.
  */
 final class SessionCatchUps {
-    /** The most parts that all waiting sessions may lack together. A session whose token does not fit fails at once. */
+    /**
+     * The limit on awaited shards, summed over all waiting sessions. A session that would exceed it fails immediately.
+     */
     static final int MAX_AWAITED_SHARDS = 1024;
 
     private static final int MAX_BACKOFF_DOUBLINGS = 3;
@@ -30,17 +33,20 @@ final class SessionCatchUps {
     private int awaitedShards;
     private final List<WaitOutcome> finished = new ArrayList<>();
 
-    /** By shard: whose turn it was to be asked, and when it is the next one's. */
+    /** The latest fetch attempt for each shard, with the time at which the next neighbor is tried. */
     private final TreeMap<Integer, FetchAttempt> fetchAttempts = new TreeMap<>();
 
     /**
-     * One that waits.
+     * A session that is waiting to catch up.
      *
-     * @param missing by shard: what was not here when last looked at
-     * @param needed how many shards the token names
+     * @param missing the dots that were missing at the last check, by shard
+     * @param needed the number of shards that the token covers
      */
     private record WaitingSession(long requestId, Map<Integer, CausalContext> missing, int needed, long deadlineNanos) {
-        /** A node that was never level with the others may lack what tokens no longer name, as everybody else has it. */
+        /**
+         * Never succeeds on a node that has not been in sync with all members yet, because tokens omit the writes of
+         * settled replicas, which such a node may lack.
+         */
         WaitOutcome toOutcome(boolean isInSync, boolean isLost) {
             return new WaitOutcome(requestId, needed - missing.size(), isInSync ? needed : needed + 1, isLost);
         }
@@ -96,7 +102,7 @@ final class SessionCatchUps {
         }
     }
 
-    /** The sessions that have ended since the last time. */
+    /** Returns the outcomes of the sessions that have finished since the previous call. */
     List<WaitOutcome> drainOutcomes() {
         List<WaitOutcome> outcomes = List.copyOf(finished);
         finished.clear();
@@ -116,7 +122,10 @@ final class SessionCatchUps {
         return missing;
     }
 
-    /** Whoever wrote what is missing, and then the others in turn: it may be gone or out of reach. */
+    /**
+     * Fetches the shard from the authors of the missing writes first, and then from the other neighbors in turn,
+     * because an author may be unreachable or gone.
+     */
     private void fetchFromNextNeighbor(
             long nowNanos,
             int shard,

@@ -1,20 +1,20 @@
 package dev.muster.crdt.replication;
 
 /**
- * The end of a request for an amount of a bounded counter.
+ * The result of a request to take an amount from a bounded counter.
  *
- * @param requestId given by whoever asked
- * @param status how it ended
- * @param rights what this node could have taken then
+ * @param requestId the ID that the caller assigned to the request
+ * @param status how the request ended
+ * @param rights the rights that this node held at that point
  */
 public record TakeResult(long requestId, Status status, long rights) {
-    /** How a request ended. */
+    /** The ways in which a take can end. */
     public enum Status {
-        /** The amount was taken. */
+        /** The amount was subtracted. */
         TAKEN,
-        /** Less is left. */
+        /** The counter's value is less than the amount. */
         INSUFFICIENT_VALUE,
-        /** The rights to so much did not come in time. */
+        /** Enough rights did not arrive before the timeout. */
         RIGHTS_NOT_RECEIVED
     }
 }

@@ -1,11 +1,13 @@
 package dev.muster.crdt.replication;
 
 /**
- * The end of a request.
+ * The result of a flush, read or catch-up request.
  *
- * @param requestId given by whoever asked
- * @param reached how many members took part in a level, this node included; how many parts of a token this node has
- * @param needed how many it takes; fewer were reached if the request failed
- * @param isUnsatisfiable whether it failed because time would not help: there are not as many members, or what is missing is lost
+ * @param requestId the ID that the caller assigned to the request
+ * @param reached the number of members that responded, including this node; for a session token, the number of its
+ *     shards that caught up
+ * @param needed the number required for success; the request failed if {@code reached} is less
+ * @param isUnsatisfiable whether waiting longer could not help, because the cluster has too few members or the missing
+ *     writes are lost
  */
 public record WaitOutcome(long requestId, int reached, int needed, boolean isUnsatisfiable) {}

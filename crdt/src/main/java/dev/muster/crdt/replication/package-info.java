@@ -1,9 +1,15 @@
 /**
- * What keeps replicas equal, as a machine without I/O: deltas until acknowledged, contexts compared when something was missed,
- * digests when nobody remembers what.
+ * The replication protocol, implemented as a state machine without I/O. Deltas are resent until acknowledged. Missed
+ * writes are found by comparing causal contexts, and missed removals whose records were discarded are found by
+ * comparing digests.
  *
- * <p>Enes, Almeida, Baquero and Leitao, "Efficient synchronization of state-based CRDTs" (ICDE 2019); Goncalves, Almeida, Baquero
- * and Fonte, "DottedDB: Anti-entropy without Merkle trees, deletes without tombstones" (SRDS 2017).
+ * <p>A <em>neighbor</em> is any other member, and a <em>peer</em> is a neighbor to which this node sends changes
+ * directly. Two members are <em>in sync</em> when they agree on the membership and have observed the same writes of
+ * departed replicas.
+ *
+ * <p>See Enes, Almeida, Baquero and Leitao, "Efficient synchronization of state-based CRDTs" (ICDE 2019), and
+ * Goncalves, Almeida, Baquero and Fonte, "DottedDB: Anti-entropy without Merkle trees, deletes without tombstones"
+ * (SRDS 2017).
  */
 @NullMarked
 package dev.muster.crdt.replication;

@@ -10,24 +10,39 @@ import java.util.List;
 import org.apache.pekko.actor.Cancellable;
 
 /**
- * All that a node's {@code /metrics} shows, under the same names, and histograms of what its entities do. Thread safe.
+ * Publishes the metrics of a {@link Node} to Micrometer registries. Thread safe.
  *
  * <pre>{@code
  * new MusterMetrics(node).bindTo(registry);
  * }</pre>
+ *
+ * <p>Every series of the node's {@code /metrics} endpoint becomes a gauge or a counter, which a Prometheus registry
+ * exports under the same name.
+ *
+ * <p>The binder also measures entity operations with the counters {@code muster.ask}, {@code muster.handle},
+ * {@code muster.persist}, {@code muster.recover} and {@code muster.handoff}. Each has a {@code .duration} histogram
+ * and, if the operation serializes data, a {@code .size} histogram. These meters are tagged with {@code type},
+ * {@code result} and, where it applies, {@code request}, but never with an entity id.
+ *
+ * <p>The Spring Boot starter creates this binder automatically if the application has a {@code MeterRegistry} bean.
  */
 public final class MusterMetrics implements MeterBinder, AutoCloseable {
-    /** How soon a member that has joined has its meters, and one that is gone has none. */
+    /** How often meters are added and removed, for example when a member has joined or left. */
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
 
     private final Node node;
     private final List<Runnable> cleanupActions = new ArrayList<>();
 
-    /** Nothing is measured before it is bound to a registry. */
+    /** Creates a binder for the node. Nothing is measured until {@link #bindTo} is called. */
     public MusterMetrics(Node node) {
         this.node = node;
     }
 
+    /**
+     * Registers the node's meters and starts measuring entity operations. Every five seconds, meters are added for new
+     * series, such as those of a member that has joined, and removed for series that no longer exist. Call this method
+     * once for each registry.
+     */
     @Override
     public synchronized void bindTo(MeterRegistry registry) {
         NodeMeters nodeMeters = new NodeMeters(registry, node::metrics);
@@ -49,7 +64,10 @@ public final class MusterMetrics implements MeterBinder, AutoCloseable {
         });
     }
 
-    /** Measures no more, and takes the meters that read the node out of the registries. Histograms keep what they have. */
+    /**
+     * Stops measuring and removes the meters that read from the node from all bound registries. The counters and
+     * histograms of entity operations stay registered and keep their values. The node is not closed.
+     */
     @Override
     public synchronized void close() {
         cleanupActions.forEach(Runnable::run);

@@ -6,12 +6,18 @@ import dev.muster.sharding.observation.Tracer;
 import io.micrometer.observation.ObservationRegistry;
 
 /**
- * Lets traces go on through entities. What is asked or told within an observation becomes a part of it, on whichever node it is handled, and so do the
- * writes, messages, reminders and steps of workflows that it leads to. A node begins no trace itself, and continues none that is not sampled. Thread safe.
+ * Propagates distributed traces through entities. Thread safe.
  *
  * <pre>{@code
  * MusterTracing.start(node, observationRegistry);
  * }</pre>
+ *
+ * <p>An {@code ask} or {@code tell} that is sent within a Micrometer observation joins that observation's trace,
+ * whichever node handles it. So do the writes, messages, reminders and workflow steps that result from it. A node never
+ * starts a trace on its own, and it creates no spans for a trace that is not sampled.
+ *
+ * <p>The Spring Boot starter enables tracing automatically if the application has an {@code ObservationRegistry} bean
+ * and a Micrometer {@code Tracer} bean.
  */
 public final class MusterTracing implements AutoCloseable {
     private final Observers observers;
@@ -23,10 +29,12 @@ public final class MusterTracing implements AutoCloseable {
     }
 
     /**
-     * Traces a node from now on.
+     * Starts tracing the entity operations of a node. Micrometer Tracing must be on the class path.
      *
-     * @param registry needs Micrometer Tracing's handlers for senders and receivers, with the W3C propagator, as Spring Boot sets it up
-     * @throws IllegalStateException if the node is traced already
+     * @param registry must have Micrometer Tracing's sender and receiver handlers with the W3C propagator, which is how
+     *     Spring Boot configures it
+     * @return a handle that stops the tracing when it is closed
+     * @throws IllegalStateException if the node is already being traced
      */
     public static MusterTracing start(Node node, ObservationRegistry registry) {
         Observers observers = Observers.of(node.system());
@@ -35,7 +43,7 @@ public final class MusterTracing implements AutoCloseable {
         return new MusterTracing(observers, tracer);
     }
 
-    /** Begins no more spans. */
+    /** Stops creating spans. The node is not closed. */
     @Override
     public void close() {
         observers.removeTracer(tracer);

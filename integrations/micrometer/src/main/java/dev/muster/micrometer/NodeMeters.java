@@ -12,9 +12,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** A gauge or a counter for each value that a node publishes. Thread safe. */
+/** Maintains a Micrometer gauge or counter for each metric series that a node publishes. Thread safe. */
 final class NodeMeters {
-    /** A scrape asks for each value, and has the node asked once. */
+    /**
+     * A scrape reads each meter separately. Caching the values for this long lets one query of the node serve the whole
+     * scrape.
+     */
     private static final long CACHE_TTL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final MeterRegistry registry;
@@ -33,7 +36,7 @@ final class NodeMeters {
         this.cachedSnapshot = takeSnapshot(source);
     }
 
-    /** Adds the meters of values that have come, and removes those of values that are gone. */
+    /** Registers meters for new series and removes the meters of series that no longer exist. */
     synchronized void refresh() {
         if (isClosed) {
             return;

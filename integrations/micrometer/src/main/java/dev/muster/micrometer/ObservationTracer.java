@@ -11,7 +11,10 @@ import io.micrometer.observation.transport.SenderContext;
 import io.micrometer.tracing.handler.TracingObservationHandler.TracingContext;
 import org.jspecify.annotations.Nullable;
 
-/** Makes an observation of each step. The registry's handlers make spans of them, and write and read the headers. Thread safe. */
+/**
+ * Creates a Micrometer observation for each traced entity operation. The registry's handlers turn the observations into
+ * spans, and inject and extract the W3C trace headers. Thread safe.
+ */
 final class ObservationTracer implements Tracer {
     private static final String OBSERVATION_NAME = "muster.span";
     private static final String TRACEPARENT_HEADER = "traceparent";
@@ -19,7 +22,7 @@ final class ObservationTracer implements Tracer {
 
     private final ObservationRegistry registry;
     private final String nodeAddress;
-    /** Loaded at once, so that it is the start that fails without Micrometer Tracing, and no ask. */
+    /** Loaded eagerly, so that a missing Micrometer Tracing dependency fails at startup instead of during an ask. */
     private final Class<TracingContext> tracingKey = TracingContext.class;
 
     ObservationTracer(ObservationRegistry registry, String nodeAddress) {
@@ -27,7 +30,9 @@ final class ObservationTracer implements Tracer {
         this.nodeAddress = nodeAddress;
     }
 
-    /** Spans of a trace that is not sampled would cost as much as others, for nobody. */
+    /**
+     * Returns false for an unsampled trace, because its spans would cost as much as sampled ones and never be exported.
+     */
     @Override
     public boolean isInTrace() {
         Observation current = registry.getCurrentObservation();
@@ -61,7 +66,10 @@ final class ObservationTracer implements Tracer {
         return new ObservedSpan(startObservation(step, sending, parent), parent, traceHeaders);
     }
 
-    /** All have the same keys of low cardinality, as a registry may make timers of them. */
+    /**
+     * Every observation has the same set of low-cardinality keys, because a registry may create timers from them, and
+     * timers of one name must have the same tag keys.
+     */
     private Observation startObservation(EntityStep step, Observation.Context context, @Nullable Observation parent) {
         String subject =
                 step.requestName().isEmpty() ? step.entityType() : step.entityType() + "." + step.requestName();
@@ -83,7 +91,7 @@ final class ObservationTracer implements Tracer {
         };
     }
 
-    /** What the propagator writes as a span starts. */
+    /** Collects the W3C trace headers that the propagator injects when a span starts. */
     private static final class TraceHeaders {
         private @Nullable String parent;
         private @Nullable String state;
@@ -128,7 +136,7 @@ final class ObservationTracer implements Tracer {
             return parent == null ? () -> {} : parent.openScope()::close;
         }
 
-        /** A rejection is an answer, and no error. */
+        /** A rejection is a regular reply, so it does not mark the span as failed. */
         @Override
         public void end(EntityStep.Result result, @Nullable Throwable failure) {
             if (failure != null && result != EntityStep.Result.REJECTED) {

@@ -15,16 +15,22 @@ import java.util.stream.DoubleStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Histograms of what entities do, by type, request and result. Ids are no tags, so there are no more of them than classes. Thread safe. */
+/**
+ * Records counters and histograms of entity operations by entity type, request class and result. Entity ids are never
+ * used as tags, so the number of classes bounds the cardinality. Thread safe.
+ */
 final class StepMeters implements StepRecorder {
-    /** Few, as each is a series for each request: 1, 2.5 and 5 from 100 µs to 50 s. */
+    /**
+     * Bucket boundaries from 100 µs to 50 s, at 1, 2.5 and 5 times each power of ten. They are coarse because each
+     * bucket adds a series for every request class.
+     */
     private static final Duration[] DURATION_BUCKETS = LongStream.iterate(100_000, nanos -> nanos * 10)
             .limit(6)
             .flatMap(nanos -> LongStream.of(nanos, nanos * 5 / 2, nanos * 5))
             .mapToObj(Duration::ofNanos)
             .toArray(Duration[]::new);
 
-    /** From 64 bytes to 16 MiB, each four times the one before. */
+    /** Bucket boundaries from 64 bytes to 16 MiB, growing by a factor of four. */
     private static final double[] SIZE_BUCKETS =
             DoubleStream.iterate(64, bytes -> bytes * 4).limit(10).toArray();
 
@@ -55,14 +61,17 @@ final class StepMeters implements StepRecorder {
         };
     }
 
-    /** Those of one series. */
+    /** The counter, timer and size histogram of one series. */
     private final class SeriesMeters {
         private final String name;
         private final String description;
         private final Tags tags;
         private final Counter count;
         private final Timer timer;
-        /** Null until something had a size; two threads that register it get the same one. */
+        /**
+         * Null until the first size is recorded. Racing threads are harmless, because the registry returns the same
+         * meter to both.
+         */
         private volatile @Nullable DistributionSummary size;
 
         SeriesMeters(Series series) {

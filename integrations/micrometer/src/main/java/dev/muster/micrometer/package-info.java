@@ -1,4 +1,7 @@
-/** Metrics and traces of a node, for whatever system Micrometer speaks to. */
+/**
+ * Publishes a node's metrics and traces through Micrometer. See {@link dev.muster.micrometer.MusterMetrics} and
+ * {@link dev.muster.micrometer.MusterTracing}.
+ */
 @NullMarked
 package dev.muster.micrometer;
 

@@ -4,16 +4,30 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 
 /**
- * The entities of one type, to be injected as {@code Entities<Cart>}. The application does not start if its node does not serve the type. Thread safe.
+ * Gives access to the entities of one type. Inject it with the entity class as the type argument. Thread safe.
+ *
+ * <pre>{@code
+ * CartController(Entities<Cart> carts) {
+ *     this.carts = carts;
+ * }
+ *
+ * CompletionStage<Cart.Total> add(String id, String item) {
+ *     return carts.get(id).ask(new Cart.Add(item));
+ * }
+ * }</pre>
+ *
+ * <p>The application fails to start if its node does not host the type. Entities may inject this interface too, but
+ * must not call it from their constructors.
  *
  * @param <E> the entity class
  */
 @FunctionalInterface
 public interface Entities<E extends Entity<E>> {
     /**
-     * A reference to one entity, wherever it lives.
+     * Returns a reference to the entity with this id, on whichever node it is hosted. Obtaining the reference does not
+     * activate the entity.
      *
-     * @throws IllegalArgumentException if the id is not usable
+     * @throws IllegalArgumentException if the id is invalid, for example empty or too long
      */
     EntityRef<E> get(String id);
 }

@@ -12,15 +12,19 @@ import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.BeanCurrentlyInCreationException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
-/** The entity classes among the beans, each with the one bean that makes its instances. */
+/**
+ * Finds the entity beans of an application and registers them with the node. Each entity class must have exactly one
+ * prototype bean, which creates its instances.
+ */
 final class EntityBeans {
     private final ConfigurableListableBeanFactory beanFactory;
     private final Map<Class<?>, String> beanNamesByType = new LinkedHashMap<>();
 
     /**
-     * Finds them, and makes one instance of each, so that the beans they ask for exist before the node's threads need them.
+     * Finds the entity beans and instantiates each one once, so that their dependencies exist before the node's threads
+     * need them.
      *
-     * @throws StartFailure if a bean cannot be an entity
+     * @throws StartFailure if a bean cannot be used as an entity
      */
     EntityBeans(ConfigurableListableBeanFactory beanFactory) {
         this.beanFactory = beanFactory;
@@ -69,9 +73,9 @@ final class EntityBeans {
     }
 
     /**
-     * Has the node serve them all.
+     * Registers all entity types with the builder, after applying the customizers' changes to their settings.
      *
-     * @throws StartFailure if a customizer changes the settings of a type that is no bean
+     * @throws StartFailure if a customizer changes the settings of a type that is not a bean
      */
     void registerWith(Node.Builder builder, List<NodeCustomizer> customizers) {
         Map<Class<?>, EntitySettings> settings = new LinkedHashMap<>();
@@ -85,13 +89,16 @@ final class EntityBeans {
                 registerEntity(builder, type, name, settings.getOrDefault(type, EntitySettings.defaults())));
     }
 
-    @SuppressWarnings("unchecked") // an entity class names itself as E
+    @SuppressWarnings("unchecked") // An entity class passes itself as the type argument E.
     private <E extends Entity<E>> void registerEntity(
             Node.Builder builder, Class<?> type, String name, EntitySettings settings) {
         builder.entity((Class<E>) type, () -> (E) beanFactory.getBean(name), settings);
     }
 
-    /** Other settings for one type. The builder takes them together with the type, so they are not given to it here. */
+    /**
+     * Changes the settings of one entity type. The builder accepts settings only together with the type, so
+     * {@code customize} does nothing and {@code registerWith} applies the change.
+     */
     record SettingsChange(Class<?> type, UnaryOperator<EntitySettings> change) implements NodeCustomizer {
         @Override
         public void customize(Node.Builder builder) {}

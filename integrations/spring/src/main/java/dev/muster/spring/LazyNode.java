@@ -15,9 +15,11 @@ import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
 /**
- * The node for beans that are made before it: it needs its entities to start, and they may be given beans that use it. Thread safe.
+ * Provides lazy access to the node for beans that are created before it. This breaks a dependency cycle: the node needs
+ * its entity beans in order to start, and those may depend on beans that use the node. Thread safe.
  *
- * <p>Entities may get requests before the node is a bean. Their threads wait here for the end of the start, and not for a lock of Spring.
+ * <p>Entities can receive requests before Spring has published the node bean. Their threads then wait here until
+ * startup completes, instead of blocking on one of Spring's locks.
  */
 final class LazyNode implements SmartInitializingSingleton {
     private final Supplier<Node> nodeBean;
@@ -29,7 +31,7 @@ final class LazyNode implements SmartInitializingSingleton {
         this.nodeBean = nodeBean;
     }
 
-    /** Starts the node on this thread. */
+    /** Starts the node on the calling thread and passes the result, or the failure, to all waiting threads. */
     Node start(Supplier<Node> start) {
         startingThread = Thread.currentThread();
         try {
@@ -44,7 +46,7 @@ final class LazyNode implements SmartInitializingSingleton {
         }
     }
 
-    /** The node, which is started first if need be. */
+    /** Returns the node. Triggers its startup if that has not begun, and blocks while another thread is starting it. */
     Node get() {
         Thread thread = startingThread;
         if (Thread.currentThread().equals(thread)) {
@@ -56,13 +58,19 @@ final class LazyNode implements SmartInitializingSingleton {
         return startedNode.join();
     }
 
-    /** The entities of a type, which needs no node until one of them is asked for. */
+    /**
+     * Returns an {@code Entities} that does not access the node until a reference is requested. The type is validated
+     * once all singletons exist.
+     */
     <E extends Entity<E>> Entities<E> entities(Class<E> type) {
         injectedTypes.add(type);
         return id -> get().entity(type, id);
     }
 
-    /** A part of the node, which needs no node until it is called. */
+    /**
+     * Returns a proxy for one of the node's services, such as its counters. The proxy does not access the node until
+     * one of its methods is called.
+     */
     <T> T lazyProxy(Class<T> type, Function<Node, T> accessor) {
         return ProxyFactory.getProxy(type, new TargetSource() {
             @Override
@@ -92,7 +100,7 @@ final class LazyNode implements SmartInitializingSingleton {
         }
     }
 
-    /** Something that the start waits for has asked for the node. */
+    /** Thrown if the thread that is starting the node requests the node, which would otherwise deadlock. */
     static final class NodeStillStartingException extends IllegalStateException {
         @Serial
         private static final long serialVersionUID = 1L;

@@ -29,10 +29,23 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.Scope;
 import org.springframework.core.env.Environment;
 
-/** Starts a {@link Node} with the entities among the beans and the properties {@code muster.*}, unless the application has a node of its own. */
+/**
+ * Auto-configuration that starts a {@link Node} from the application's entity beans, its {@code muster.*} properties
+ * and its {@link NodeCustomizer} beans. No node is created if the application defines its own {@code Node} bean.
+ *
+ * <p>The cluster name defaults to {@code spring.application.name}. Customizers take precedence over properties. When
+ * the context closes, the node leaves the cluster after the web server has stopped. Spring Boot's liveness and
+ * readiness states include those of the node.
+ *
+ * <p>{@link Entities} and the replicated data services {@link Counters}, {@link BoundedCounters}, {@link Sets},
+ * {@link Registers}, {@link Flags} and {@link Maps} are available for injection, also into entities.
+ */
 @AutoConfiguration(after = ApplicationAvailabilityAutoConfiguration.class)
 public final class MusterAutoConfiguration {
-    /** The hooks of a JVM all run at once: Pekko's would let the node leave while the web server still has requests. */
+    /**
+     * Disables Pekko's shutdown hooks. A JVM runs all hooks concurrently, so they would make the node leave while the
+     * web server is still handling requests.
+     */
     private static final Map<String, String> WITHOUT_SHUTDOWN_HOOKS =
             Map.of("pekko.jvm-shutdown-hooks", "off", "pekko.coordinated-shutdown.run-by-jvm-shutdown-hook", "off");
 
@@ -50,7 +63,8 @@ public final class MusterAutoConfiguration {
             ConfigurableListableBeanFactory beanFactory,
             Environment environment,
             ObjectProvider<NodeCustomizer> customizers) {
-        // The node's threads inherit it. Whoever needs the node first may run with the loader of the web server.
+        // The node's threads inherit the context class loader, and the first thread to need the node may be using the
+        // web server's loader.
         Thread thread = Thread.currentThread();
         ClassLoader previousClassLoader = thread.getContextClassLoader();
         thread.setContextClassLoader(beanFactory.getBeanClassLoader());
@@ -89,7 +103,7 @@ public final class MusterAutoConfiguration {
 
     @Bean
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
-    @SuppressWarnings("unchecked") // E is what the place of the injection names
+    @SuppressWarnings("unchecked") // E is the type argument at the injection point.
     <E extends Entity<E>> Entities<E> musterEntities(InjectionPoint injectionPoint, LazyNode node) {
         Class<?> type = injectionPoint instanceof DependencyDescriptor descriptor
                 ? descriptor.getResolvableType().as(Entities.class).resolveGeneric(0)

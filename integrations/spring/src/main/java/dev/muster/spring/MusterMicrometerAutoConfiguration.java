@@ -14,9 +14,13 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
 
-/** Has the node measured if the application has a registry of meters, and traced if it has a tracer. */
+/**
+ * Publishes the node's metrics if the application has a {@code MeterRegistry}, and enables tracing if it has a
+ * {@code Tracer}.
+ */
 @AutoConfiguration(after = MusterAutoConfiguration.class)
-// Behind all that make these beans, whose names differ between the versions of Boot.
+// Runs last, because the auto-configurations that define those beans have different names in different Spring Boot
+// versions.
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnClass(MusterMetrics.class)
 @ConditionalOnBean(Node.class)

@@ -15,8 +15,9 @@ import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 
 /**
- * What the health groups {@code liveness} and {@code readiness} show: the application is available if it says so itself and its node is. The node is asked
- * each time, so that neither overwrites what the other has said. Thread safe.
+ * Combines the application's availability with the node's for the {@code liveness} and {@code readiness} health groups:
+ * both must be available. The node is queried on every call instead of publishing its state as events, so that neither
+ * side overwrites the other's state. Thread safe.
  */
 final class NodeAvailability implements ApplicationAvailability {
     private static final Logger LOG = OneLineLogger.of(NodeAvailability.class);
@@ -49,7 +50,10 @@ final class NodeAvailability implements ApplicationAvailability {
         return state;
     }
 
-    /** A probe shows no reasons, so the log has them. */
+    /**
+     * Returns whether the node is ready. A probe response does not include the failing checks, so they are logged
+     * whenever they change.
+     */
     private boolean checkNodeReadiness() {
         List<Readiness.Fault> faults = node.get().readiness().faults();
         if (!lastLoggedFaults.getAndSet(faults).equals(faults)) {

@@ -16,11 +16,18 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.Ordered;
 
-/** Lets the node leave at its turn when the application closes, and tells the application if the node ends before. */
+/**
+ * Ties the node to the application's lifecycle. It stops the node in the correct shutdown phase when the context
+ * closes, closes the context when an operator drains the node, and marks the application as not live if the node
+ * terminates unexpectedly.
+ */
 final class NodeLifecycle implements SmartLifecycle, ApplicationListener<ContextClosedEvent>, Ordered, DisposableBean {
     private static final Logger LOG = OneLineLogger.of(NodeLifecycle.class);
 
-    /** Web servers, message listeners and executors stop before; clients of other systems, which entities may use, have phase 0 or less. */
+    /**
+     * Higher phases stop first. Web servers, message listeners and executors therefore stop before the node. Clients of
+     * other systems, which entities may use, have phase 0 or lower and stop after it.
+     */
     private static final int PHASE = 1024;
 
     private final Node node;
@@ -34,13 +41,16 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
         this.context = context;
         this.pages = node.pages();
         node.closeFirst(this::closeApplicationIfDraining);
-        // On a thread of its own, as listeners may block or end the process.
+        // Use a dedicated thread, because event listeners may block or exit the process.
         CompletionStage<Void> unused = node.system()
                 .getWhenTerminated()
                 .thenRunAsync(this::onNodeTerminated, task -> new Thread(task, "muster-node-end").start());
     }
 
-    /** An operator who drains the node means what SIGTERM does: the application closes, and the node waits for its turn. */
+    /**
+     * Treats a drain like SIGTERM: closes the application context, and holds back the node's shutdown until its phase
+     * is reached.
+     */
     private void closeApplicationIfDraining() {
         if (NodeDrain.of(node.system()).isRequested()) {
             Thread closingThread = new Thread(context::close, "muster-application-end");
@@ -58,7 +68,10 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
         }
     }
 
-    /** The graceful shutdown of a web server would wait for open event streams, which never end by themselves. */
+    /**
+     * Closes the console's event streams. They never end on their own, so the web server's graceful shutdown would wait
+     * for them.
+     */
     @Override
     public void onApplicationEvent(ContextClosedEvent event) {
         if (event.getApplicationContext().equals(context)) {
@@ -67,17 +80,20 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
         }
     }
 
-    /** Before the listener that closes the management server. */
+    /** Runs before the listener that closes the management server. */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
     }
 
-    /** The node has started when it was made. */
+    /** Does nothing, because the node was started when its bean was created. */
     @Override
     public void start() {}
 
-    /** A node cannot start again, so it goes on while the application is only stopped or paused, as it is between tests. */
+    /**
+     * Stops the node only if the context is closing. A node cannot be restarted, so it keeps running while the context
+     * is merely stopped or paused, as happens between tests.
+     */
     @Override
     public void stop() {
         if (isClosing) {
@@ -86,7 +102,10 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
         }
     }
 
-    /** An application that fails to start destroys its beans, the node after this one, without an event. */
+    /**
+     * If startup fails, Spring destroys the beans without publishing a close event. It destroys the node after this
+     * bean, so that termination is expected.
+     */
     @Override
     public void destroy() {
         isClosing = true;

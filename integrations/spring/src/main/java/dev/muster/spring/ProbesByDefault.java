@@ -5,7 +5,10 @@ import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.MapPropertySource;
 
-/** Turns the health groups {@code liveness} and {@code readiness} on unless the application says otherwise. Boot 3 has them only in Kubernetes. */
+/**
+ * Enables the {@code liveness} and {@code readiness} health groups unless the application sets the property itself.
+ * Spring Boot 3 enables them by default only on Kubernetes.
+ */
 final class ProbesByDefault implements ApplicationContextInitializer<ConfigurableApplicationContext> {
     @Override
     public void initialize(ConfigurableApplicationContext context) {

@@ -6,12 +6,16 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 
-/** Shows the sentence of a node that did not start instead of a stack trace. It comes first, as others would explain its causes, such as a port in use. */
+/**
+ * Reports a {@code StartFailure} as a short message instead of a stack trace. It has the highest precedence because
+ * other analyzers would match its causes, such as a port that is in use.
+ */
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class StartFailureAnalyzer extends AbstractFailureAnalyzer<StartFailure> {
     @Override
     protected FailureAnalysis analyze(Throwable root, StartFailure failure) {
-        // Properties reach the node through its builder, which is no place that the reader has written anything in.
+        // Properties reach the node through its builder, so their origin is reported as a hardcoded value. That would
+        // mislead the user.
         String message = String.valueOf(failure.getMessage()).replace(", in hardcoded value", "");
         return new FailureAnalysis("Muster did not start: " + message, null, failure);
     }

@@ -12,8 +12,12 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
 /**
- * Keeps Boot 3 from connecting to Cassandra only because Muster brings the driver: its health check would open a session to localhost, and fail the start.
- * An application that has Spring Data Cassandra, or a property {@code spring.cassandra.*}, gets its session. Boot 4 needs a module for that anyway.
+ * Prevents Spring Boot 3 from auto-configuring Cassandra merely because Muster puts the driver on the class path.
+ * Boot's health check would open a session to localhost and make startup fail.
+ *
+ * <p>The auto-configuration still runs if the application uses Spring Data Cassandra or sets a
+ * {@code spring.cassandra.*} property. Spring Boot 4 is not affected, because it requires a separate module for
+ * Cassandra.
  */
 final class UnaskedCassandraFilter implements AutoConfigurationImportFilter, EnvironmentAware {
     private static final String CASSANDRA_AUTO_CONFIGURATION =

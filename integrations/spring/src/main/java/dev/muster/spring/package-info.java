@@ -1,4 +1,7 @@
-/** A node in a Spring Boot application: its entities are beans, and it starts and stops with the application. */
+/**
+ * The Spring Boot starter. It runs a Muster node that starts and stops with the application and hosts the entities that
+ * are declared as beans.
+ */
 @NullMarked
 package dev.muster.spring;
 

@@ -8,14 +8,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Addresses as people type or paste them: {@code host:port}, perhaps in quotes, behind a dash or {@code seeds=}, with the port in
- * a column of its own, and several apart by blanks, commas or semicolons. What can be read in two ways is a fault.
+ * The result of leniently parsing a line of {@code host:port} addresses that a person typed or pasted.
  *
- * @param contacts the addresses; hosts as they are written, as a node answers to one spelling only
- * @param errors what is wrong with the rest, to stand behind the name of its place: "must be ..., was ..."
+ * <p>The line may start with a list bullet or a key such as {@code seeds=}. Addresses may be quoted, may have the port
+ * in a separate column, and are separated by whitespace, commas or semicolons. Ambiguous input is reported as an error.
+ *
+ * @param contacts the valid addresses; hosts keep their spelling, because a node responds to only one spelling of its
+ *     host
+ * @param errors an error message for each invalid address, in the form "must be ..., was ...", to be appended to the
+ *     name of the setting or file
  */
 public record AddressLine(List<ContactPoint> contacts, List<String> errors) {
-    /** What a name must be like so that a node can be known by it. */
+    /** Describes a valid host name, for use in error messages. */
     public static final String HOST_NAME_REQUIREMENT =
             "a host name that is valid in a URI: dot-separated labels of letters, digits and dashes "
                     + "(no underscores), with the last label starting with a letter";
@@ -31,13 +35,12 @@ public record AddressLine(List<ContactPoint> contacts, List<String> errors) {
     private static final Pattern HOST = Pattern.compile("\\[[^\\[\\]]+]|(?![0-9]+$)[^:\\[\\]]+");
     private static final Pattern PORT = Pattern.compile("[0-9]{1,5}");
 
-    /** Copies both. */
     public AddressLine {
         contacts = List.copyOf(contacts);
         errors = List.copyOf(errors);
     }
 
-    /** Reads {@code line}. */
+    /** Parses {@code line}. Invalid addresses are reported in the result and do not cause an exception. */
     public static AddressLine parse(String line) {
         String cleaned = WHITESPACE_AND_QUOTES
                 .matcher(INVISIBLE_CHARACTERS.matcher(line).replaceAll(""))
@@ -78,7 +81,7 @@ public record AddressLine(List<ContactPoint> contacts, List<String> errors) {
         }
     }
 
-    /** What is wrong with an address whose host cannot stand in a URI. */
+    /** Returns the errors that {@link #parse} reports for an address whose host is not valid in a URI. */
     public static List<String> invalidUriHostErrors(String token) {
         return List.of("must have " + HOST_NAME_REQUIREMENT + ", was '" + abbreviate(token) + "'");
     }

@@ -9,10 +9,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host as it is written in a setting, a URI or a header, brought into one form. Nothing is looked up: only a literal
- * address can be known to be loopback, and the name localhost, which RFC 6761 (section 6.3) reserves for it.
+ * A host name or IP address from a setting, a URI or an HTTP header, in normalized form.
  *
- * @param text lower case, without a dot at the end; an IPv6 address without brackets and with all its groups
+ * <p>This class never performs a DNS lookup. It therefore recognizes as loopback only IP literals and the name
+ * {@code localhost}, which RFC 6761 (section 6.3) reserves for that purpose.
+ *
+ * @param text the host in lower case, without a trailing dot; an IPv6 address has no brackets and all eight groups
  */
 public record HostName(String text) {
     private static final String LOCALHOST = "localhost";
@@ -20,7 +22,7 @@ public record HostName(String text) {
     private static final Pattern IPV4 = Pattern.compile(OCTET + "(\\." + OCTET + "){3}");
     private static final Pattern IPV6 = Pattern.compile("[0-9a-f:.]*:[0-9a-f:.]*");
 
-    /** Reads {@code raw}; IPv6 addresses may be in brackets. */
+    /** Normalizes a host name or IP address. An IPv6 address may be enclosed in brackets. */
     public static HostName of(String raw) {
         String lower = raw.strip().toLowerCase(Locale.ROOT);
         boolean isInBrackets = lower.startsWith("[") && lower.endsWith("]");
@@ -29,24 +31,27 @@ public record HostName(String text) {
         return new HostName(address == null ? stripTrailingDot(unbracketed) : address.getHostAddress());
     }
 
-    /** Whether this cannot be reached from another machine. */
+    /** Returns whether this is {@code localhost} or a loopback address, which other machines cannot reach. */
     public boolean isLoopback() {
         InetAddress address = parseIpLiteral(text);
         return text.equals(LOCALHOST) || (address != null && address.isLoopbackAddress());
     }
 
-    /** Whether this stands for all addresses of the machine. */
+    /** Returns whether this is a wildcard address such as {@code 0.0.0.0}, which binds all interfaces. */
     public boolean isWildcard() {
         InetAddress address = parseIpLiteral(text);
         return address != null && address.isAnyLocalAddress();
     }
 
-    /** Whether this is an address and not a name. */
+    /** Returns whether this is an IP address rather than a name. */
     public boolean isIpLiteral() {
         return parseIpLiteral(text) != null;
     }
 
-    /** Whether a node can be known by this, as nodes write each other's addresses as URIs (RFC 2396, section 3.2.2). */
+    /**
+     * Returns whether this is a valid URI host (RFC 2396, section 3.2.2). A node's host must be one, because Pekko
+     * addresses are URIs.
+     */
     public boolean isValidInUri() {
         try {
             return URI.create("pekko://" + toUriHost() + ":1").getHost() != null;
@@ -55,20 +60,23 @@ public record HostName(String text) {
         }
     }
 
-    /** Whether both are the same host: the same text, or localhost and an address that it stands for. */
+    /** Returns whether both hosts are equal, or one is {@code localhost} and the other is a loopback address. */
     public boolean isSameAs(HostName other) {
         return equals(other)
                 || (text.equals(LOCALHOST) && other.isLoopback())
                 || (other.text.equals(LOCALHOST) && isLoopback());
     }
 
-    /** The one form of {@code raw} by which a node is known unless its list of contact points spells it in another way. */
+    /**
+     * Returns the canonical form of a contact point: the host is normalized, and {@code localhost} becomes
+     * {@code 127.0.0.1}. A node uses this form as its address unless its contact points spell the host differently.
+     */
     public static ContactPoint canonicalize(ContactPoint raw) {
         HostName host = of(raw.host());
         return new ContactPoint(host.text.equals(LOCALHOST) ? "127.0.0.1" : host.toUriHost(), raw.port());
     }
 
-    /** The form that stands before the port in a URI. */
+    /** Returns the host as written in a URI, with brackets around an IPv6 address. */
     public String toUriHost() {
         return text.contains(":") ? "[" + text + "]" : text;
     }
@@ -83,7 +91,7 @@ public record HostName(String text) {
             return null;
         }
         try {
-            // In brackets, what is no address is refused; without them it would be looked up.
+            // With brackets, an invalid IPv6 address is rejected. Without them, it would trigger a DNS lookup.
             return InetAddress.getByName(isIpv6 ? "[" + unbracketed + "]" : unbracketed);
         } catch (UnknownHostException e) {
             return null;

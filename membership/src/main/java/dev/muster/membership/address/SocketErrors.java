@@ -16,12 +16,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Tells apart socket errors for which Java has one exception class, in any language and on any C library.
+ * Distinguishes socket errors that share one Java exception class, independently of the locale and the C library.
  *
- * <p>Java does not expose {@code errno}. A {@link ConnectException} stands for a refusal or for a timeout in the kernel,
- * and a {@link BindException} for a port in use, a foreign address or a missing permission. Only the message differs, and
- * it depends on the operating system and the locale. So this class provokes the error in question on loopback, using
- * ports that it holds itself, and compares the messages. If that fails, the answer is "no". Thread safe.
+ * <p>Java does not expose {@code errno}. A {@link ConnectException} can mean a refused connection or a timeout in the
+ * kernel, and a {@link BindException} can mean a port in use, a non-local address or a missing permission. Only the
+ * message differs, and it depends on the operating system and the locale. This class therefore provokes the error in
+ * question on loopback, using ports that it holds itself, and compares the messages. If that fails, the methods return
+ * false. Thread safe.
  */
 public final class SocketErrors {
     private static final Logger LOG = OneLineLogger.of(SocketErrors.class);
@@ -37,9 +38,9 @@ public final class SocketErrors {
     private SocketErrors() {}
 
     /**
-     * Returns whether the peer refused a connection. A timeout must never pass for a refusal, so the failure must both
-     * have the message of one and come too early for a timeout. The second condition covers locales whose messages
-     * degrade to question marks. May block for a second.
+     * Returns whether the peer refused a connection. A timeout must never be mistaken for a refusal, so the failure
+     * must both have the message of a refusal and occur too early to be a timeout. The second condition covers locales
+     * whose messages degrade to question marks. May block for a second.
      *
      * @param elapsed how long the call to {@link Socket#connect} took
      */
@@ -55,7 +56,9 @@ public final class SocketErrors {
         return expectedMessage != null && expectedMessage.equals(systemMessage(failure));
     }
 
-    /** Returns whether a bind failed because another socket has the port. The message may have a prefix, as in Pekko. */
+    /**
+     * Returns whether a bind failed because another socket has the port. The message may have a prefix, as in Pekko.
+     */
     public static boolean isPortInUse(IOException failure) {
         try (ServerSocket holder = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 Socket second = new Socket(Proxy.NO_PROXY)) {
@@ -72,8 +75,9 @@ public final class SocketErrors {
     }
 
     /**
-     * Connects to the client end of a connection of our own. Nothing listens on that port, and no other process can take
-     * it in the meantime, as it could take a port that was just closed.
+     * Provokes a refused connection and returns its message. The target is the client port of a loopback connection
+     * that this method holds open. Nothing listens on that port, and unlike a port that was just closed, no other
+     * process can bind it in the meantime.
      */
     private static Optional<String> sampleRefusal() {
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());

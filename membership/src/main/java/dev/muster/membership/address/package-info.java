@@ -1,4 +1,4 @@
-/** How addresses of nodes are written: read as people type them, and compared in one form. */
+/** Parses and normalizes node addresses, and classifies socket errors. */
 @NullMarked
 package dev.muster.membership.address;
 

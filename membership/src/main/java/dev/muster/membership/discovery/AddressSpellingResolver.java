@@ -12,8 +12,9 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
 /**
- * Tells which contact points are one, however each is written. A node answers to one spelling of its address only: that of the list
- * it is in, or else the normal form. Not thread safe.
+ * Merges contact points that are different spellings of the same address, and chooses the spelling to use. A node
+ * responds to only one spelling of its address: the one in its own contact list if it appears there, and otherwise the
+ * normalized form. Not thread safe.
  */
 final class AddressSpellingResolver {
     private final ContactPoint self;
@@ -21,28 +22,32 @@ final class AddressSpellingResolver {
     private int round;
 
     /**
-     * For the node at {@code self}.
+     * Creates a resolver for the node at {@code self}.
      *
-     * @param aliases other names of its host, which may grow
+     * @param aliases a live view of the other names of this node's host; more may be added later
      */
     AddressSpellingResolver(ContactPoint self, Set<HostName> aliases) {
         this.self = self;
         this.aliases = aliases;
     }
 
-    /** Where nobody is seen, the other spelling is tried from now on. */
+    /** Switches to the other spelling for addresses at which no node has been found. */
     void nextRound() {
         round++;
     }
 
-    /** The contact points, each as the node there is known, if it is this one or is seen, and else as it is written. */
+    /**
+     * Returns the contact points, using the canonical address for this node and for live nodes, and the configured
+     * spelling for all others.
+     */
     SortedSet<ContactPoint> resolveToKnown(Collection<ContactPoint> contacts, Collection<NodeId> liveNodes) {
         return resolve(contacts, liveNodes, UnaryOperator.identity());
     }
 
     /**
-     * The same, but where nobody is seen as written and in normal form by turns. Who is in the list shares its spelling with the
-     * others there, and begins with that.
+     * Like {@link #resolveToKnown}, but addresses at which no node has been found alternate between the configured and
+     * the normalized spelling from round to round. A node that is in the list starts with the configured spelling,
+     * because the other listed nodes share that list.
      */
     SortedSet<ContactPoint> resolveForSearch(Collection<ContactPoint> contacts, Collection<NodeId> liveNodes) {
         boolean useNormalized = (round % 2 == 0) != contacts.stream().anyMatch(this::isSelf);

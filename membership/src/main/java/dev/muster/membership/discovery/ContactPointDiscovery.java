@@ -11,19 +11,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
-/** A source of contact points, asked again and again by one thread at a time; an answer may take seconds. */
+/**
+ * Looks up contact points. Lookups are repeated periodically, run on one thread at a time, and may block for seconds.
+ */
 public interface ContactPointDiscovery {
-    /** The most contact points that an answer may hold: what comes after them is left out, with a complaint. */
+    /** The maximum number of contact points in one result. Any further ones are dropped with a warning. */
     int MAX_CONTACTS = 1_000;
 
     /**
-     * Asks the source.
+     * Looks up the current contact points, blocking if necessary.
      *
-     * @throws IOException if there is no answer; the message is for people
+     * @throws IOException if the lookup fails; the message is meant for operators
      */
     LookupResult lookup() throws IOException;
 
-    /** Asks the source on {@code blockingExecutor}. */
+    /** Runs {@link #lookup} on an executor that permits blocking. */
     default CompletionStage<LookupResult> lookupAsync(Executor blockingExecutor) {
         return CompletableFuture.supplyAsync(
                 () -> {
@@ -37,10 +39,10 @@ public interface ContactPointDiscovery {
     }
 
     /**
-     * What a source says.
+     * The result of one lookup.
      *
-     * @param contacts where it says nodes are
-     * @param warnings what is wrong with parts of it, one sentence each
+     * @param contacts the addresses that were found
+     * @param warnings human-readable descriptions of entries that were invalid or dropped
      */
     record LookupResult(SortedSet<ContactPoint> contacts, List<String> warnings) {
         public LookupResult {
@@ -49,7 +51,7 @@ public interface ContactPointDiscovery {
         }
     }
 
-    /** Always the same contact points. */
+    /** Returns a discovery that always finds the given contact points. */
     static ContactPointDiscovery fixed(SortedSet<ContactPoint> contacts) {
         LookupResult result = new LookupResult(contacts, List.of());
         return () -> result;

@@ -9,9 +9,12 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.Consumer;
 
-/** Which contact points the failure detector looks for: those of the newest answer, some former ones, and recorded members. Not thread safe. */
+/**
+ * Maintains the set of addresses at which the failure detector searches for other nodes: the contact points from the
+ * latest lookup, a limited number of earlier ones, and the voters in the cluster record. Not thread safe.
+ */
 public final class ContactPointSearch {
-    /** How many contact points that the source names no more are still looked for. */
+    /** The limit on former contact points that are still searched, and on the voters taken from the cluster record. */
     private static final int MAX_EXTRA_CONTACTS = 64;
 
     private final ContactPoint self;
@@ -19,7 +22,10 @@ public final class ContactPointSearch {
     private final Consumer<Collection<ContactPoint>> searchListener;
     private final Set<ContactPoint> searchTargets = new LinkedHashSet<>();
 
-    /** {@code searchListener} is told all that are to be looked for, with each change. */
+    /**
+     * Creates a search that calls {@code searchListener} with the complete set of addresses to search after every
+     * update.
+     */
     public ContactPointSearch(
             ContactPoint self, SelfAliasDiscovery aliasDiscovery, Consumer<Collection<ContactPoint>> searchListener) {
         this.self = self;
@@ -27,7 +33,10 @@ public final class ContactPointSearch {
         this.searchListener = searchListener;
     }
 
-    /** The source has answered. Returns {@code contacts} as they are looked for this time. */
+    /**
+     * Updates the search with the result of a lookup, and returns {@code contacts} in the spelling that is tried in
+     * this round.
+     */
     public SortedSet<ContactPoint> onContactsDiscovered(
             SortedSet<ContactPoint> contacts, Collection<NodeId> liveNodes) {
         contacts.forEach(searchTargets::remove);
@@ -41,7 +50,10 @@ public final class ContactPointSearch {
         return resolved;
     }
 
-    /** Members in the record are looked for like contact points, so a node whose only contact point is itself finds its cluster. */
+    /**
+     * Adds the voters of the cluster record to the search, so that even a node whose only contact point is itself finds
+     * its cluster.
+     */
     public void addRecordedVoters(Collection<NodeId> voters, Collection<NodeId> liveNodes) {
         List<ContactPoint> others = voters.stream()
                 .limit(MAX_EXTRA_CONTACTS)
@@ -53,7 +65,10 @@ public final class ContactPointSearch {
         }
     }
 
-    /** {@code contacts}, each as the node there is known. */
+    /**
+     * Returns {@code contacts} with each address spelled the way the node at that address announces it, if that node is
+     * known.
+     */
     public SortedSet<ContactPoint> resolveToKnownAddresses(
             SortedSet<ContactPoint> contacts, Collection<NodeId> liveNodes) {
         return spellingResolver.resolveToKnown(contacts, liveNodes);

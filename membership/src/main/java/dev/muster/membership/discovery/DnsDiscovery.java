@@ -12,20 +12,25 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The addresses of a name, each with one port. Nodes must be known by those addresses, not by names.
+ * Discovers contact points by resolving a DNS name and combining each IP address with a fixed port. The nodes must use
+ * those IP addresses, not host names, as their canonical hosts.
  *
- * <p>The JVM remembers answers for 30 s, and failures for 10 s, unless {@code networkaddress.cache.ttl} says otherwise for the whole process. It does
- * so by the spelling of a name, which is of no account to name servers: each question has another one. Where a server does care, the name as
- * it was given has to do.
+ * <p>The JVM caches successful lookups for 30 s and failed ones for 10 s, and that can be changed only for the whole
+ * process ({@code networkaddress.cache.ttl}). The cache is case-sensitive but DNS is not, so every lookup bypasses the
+ * cache by using a different mix of uppercase and lowercase letters. If that lookup fails, as it does with a
+ * case-sensitive server, the name is resolved exactly as configured.
  */
 public final class DnsDiscovery implements ContactPointDiscovery {
-    /** What looks names up. */
+    /** Resolves a host name to its IP addresses. Tests replace it. */
     @FunctionalInterface
     interface Resolver {
         InetAddress[] resolve(String name) throws UnknownHostException;
     }
 
-    /** Lasts longer than the JVM remembers, at the shortest interval; and more would fill its memory if it never forgets. */
+    /**
+     * The number of case variants to cycle through. Even at the shortest discovery interval, one cycle outlasts the
+     * JVM's DNS cache. More variants would waste memory in a JVM that caches forever.
+     */
     private static final int MAX_CASE_VARIANTS = 1 << 10;
 
     private final String name;
@@ -74,7 +79,10 @@ public final class DnsDiscovery implements ContactPointDiscovery {
         }
     }
 
-    /** The name with other letters in upper case for each number, as far as it has enough of them. */
+    /**
+     * Returns the name with the letters in uppercase that correspond to the set bits of {@code variantIndex}. A name
+     * with few letters has fewer distinct variants.
+     */
     static String caseVariant(String name, int variantIndex) {
         StringBuilder variant = new StringBuilder(name.toLowerCase(Locale.ROOT));
         int bits = variantIndex % MAX_CASE_VARIANTS;
@@ -89,7 +97,7 @@ public final class DnsDiscovery implements ContactPointDiscovery {
         return variant.toString();
     }
 
-    /** As Artery writes it: an IPv6 address stands in brackets, without a zone. */
+    /** Formats an address as Artery does: an IPv6 address is enclosed in brackets and has no zone id. */
     private static String formatHost(InetAddress address) {
         String host = address.getHostAddress();
         return address instanceof Inet6Address ? "[" + host.replaceAll("%.*", "") + "]" : host;

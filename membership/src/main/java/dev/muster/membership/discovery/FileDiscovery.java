@@ -15,8 +15,9 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * A file with one {@code host:port} a line, or what {@link AddressLine} reads as such; {@code #} begins a comment, and at the
- * beginning of a line {@code ;} and {@code //} do. It is read anew each time, at most 64 KiB.
+ * Discovers contact points by reading a file of at most 64 KiB on every lookup. Each line holds a {@code host:port} or
+ * another form that {@link AddressLine} accepts. {@code #} starts a comment anywhere, and {@code ;} and {@code //}
+ * start one at the beginning of a line.
  */
 public final class FileDiscovery implements ContactPointDiscovery {
     private static final int MAX_BYTES = 64 * 1_024;
@@ -42,7 +43,10 @@ public final class FileDiscovery implements ContactPointDiscovery {
         }
     }
 
-    /** What Windows calls Unicode begins with a mark. */
+    /**
+     * Returns UTF-16 if the file starts with a byte order mark, as files that Windows saves as "Unicode" do, and UTF-8
+     * otherwise.
+     */
     private static Charset detectCharset(byte[] bytes) {
         boolean hasByteOrderMark = bytes.length >= 2
                 && ((bytes[0] == (byte) 0xFF && bytes[1] == (byte) 0xFE)
@@ -71,7 +75,7 @@ public final class FileDiscovery implements ContactPointDiscovery {
         return new LookupResult(contacts, truncateWarnings(warnings));
     }
 
-    /** A file that is something else altogether is not copied into the log. */
+    /** Limits the number of warnings, so that the contents of an unrelated file are not copied into the log. */
     private static List<String> truncateWarnings(List<String> warnings) {
         if (warnings.size() <= MAX_WARNINGS) {
             return warnings;

@@ -15,8 +15,9 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Finds this node among contact points that have another name for it than the others know, and says so: nobody would answer
- * there, as a node takes messages to the address only that it is known by.
+ * Wraps another discovery and detects contact points that refer to this node by an alias instead of its canonical
+ * address. A node accepts only messages sent to its canonical address, so nothing would ever respond at the alias. Such
+ * a contact point is replaced with the canonical address and reported in a warning.
  */
 public final class SelfAliasDiscovery implements ContactPointDiscovery {
     private final ContactPointDiscovery delegate;
@@ -27,10 +28,10 @@ public final class SelfAliasDiscovery implements ContactPointDiscovery {
     private boolean hasCompletedLookup;
 
     /**
-     * Looks through what {@code delegate} answers.
+     * Creates a discovery that checks the results of {@code delegate}.
      *
-     * @param self where others know this node
-     * @param bindAddress where it listens
+     * @param self the canonical address of this node, which other nodes use
+     * @param bindAddress the address to which this node's transport is bound
      */
     public SelfAliasDiscovery(ContactPointDiscovery delegate, ContactPoint self, ContactPoint bindAddress) {
         this.delegate = delegate;
@@ -38,7 +39,10 @@ public final class SelfAliasDiscovery implements ContactPointDiscovery {
         this.bindAddress = bindAddress;
     }
 
-    /** Where the node at {@code self} listens, that runs with {@code config}. */
+    /**
+     * Returns the bind address from Artery's configuration, falling back to the host or port of {@code self} where none
+     * is set.
+     */
     public static ContactPoint readBindAddress(ContactPoint self, Config config) {
         String host = config.getString("pekko.remote.artery.bind.hostname");
         String port = config.getString("pekko.remote.artery.bind.port");
@@ -47,7 +51,7 @@ public final class SelfAliasDiscovery implements ContactPointDiscovery {
                 port.matches("[1-9][0-9]*") ? Integer.parseInt(port) : self.port());
     }
 
-    /** Other names of this node's host that have been found so far. Any thread may ask. */
+    /** Returns a live, thread-safe view of the aliases of this node's host that have been found so far. */
     Set<HostName> aliases() {
         return aliases;
     }
@@ -71,7 +75,10 @@ public final class SelfAliasDiscovery implements ContactPointDiscovery {
         return new LookupResult(contacts, warnings);
     }
 
-    /** Names are looked up from the second time on, as that may take longer than the others should wait to be asked. */
+    /**
+     * Returns whether {@code contact} refers to this node by an alias. Host names are resolved only from the second
+     * lookup on, because slow DNS would otherwise delay the first contact with other nodes.
+     */
     private boolean isAliasOfSelf(ContactPoint contact) {
         HostName host = HostName.of(contact.host());
         boolean isCanonicalAddress = contact.port() == self.port() && host.isSameAs(HostName.of(self.host()));

@@ -1,4 +1,7 @@
-/** Where a node looks for others: contact points from a list, a name or a file, however each is spelled. */
+/**
+ * Discovers contact points from a fixed list, a DNS name or a file, and reconciles different spellings of the same
+ * address.
+ */
 @NullMarked
 package dev.muster.membership.discovery;
 

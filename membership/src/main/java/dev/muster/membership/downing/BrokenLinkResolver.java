@@ -7,8 +7,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Links that are broken between members that others reach. Pekko downs both ends of each; here as few go as it takes for the rest
- * to reach each other (a vertex cover, found greedily), and those first whose word counts least (ADR 10).
+ * Chooses which members to down when some links are broken but other members can still reach both ends. Pekko downs
+ * both ends of every broken link. This class downs only enough members for the rest to be fully connected, by computing
+ * a vertex cover greedily, and starts with the least trustworthy members (ADR 10).
  */
 final class BrokenLinkResolver {
     private final Picture picture;
@@ -19,7 +20,7 @@ final class BrokenLinkResolver {
         this.links = new TreeSet<>(links);
     }
 
-    /** Who has to go. */
+    /** Returns members that together cover every broken link. Consumes the links, so call it only once. */
     SortedSet<NodeId> selectMembersToDown() {
         SortedSet<NodeId> cover = new TreeSet<>();
         for (Optional<NodeId> next = nextMemberToDown(); next.isPresent(); next = nextMemberToDown()) {
@@ -30,7 +31,11 @@ final class BrokenLinkResolver {
         return cover;
     }
 
-    /** Who leaves anyway, whom SWIM doubts, who has most broken links, who accuses and is not accused, the youngest. */
+    /**
+     * Picks an endpoint of a remaining link. In order of precedence, it prefers a member that is leaving anyway, one
+     * that SWIM suspects, the one with the most broken links, one that reports others but is not reported itself, and
+     * the youngest.
+     */
     private Optional<NodeId> nextMemberToDown() {
         SortedSet<NodeId> endpoints = new TreeSet<>();
         for (Accusation link : links) {
@@ -53,7 +58,7 @@ final class BrokenLinkResolver {
                 .isPresent();
     }
 
-    /** How many others it does not reach, or is not reached by. */
+    /** Counts the peers to which {@code node} has a broken link in either direction. */
     private long countBrokenLinks(NodeId node) {
         SortedSet<NodeId> peers = new TreeSet<>();
         for (Accusation link : links) {

@@ -12,16 +12,19 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The members of this node's data center, as it sees them.
+ * An immutable membership view: the members of this node's data center and their statuses, as this node sees them. A
+ * {@link Strategy} counts quorums over this view. Every method that returns a set returns a new one, which the caller
+ * may modify.
  *
- * <p>Two nodes may see different ones, but not very different ones: a member becomes up, exits or is removed only when everybody
- * who is not down has seen what it was before. So who is {@link #certain} for one node is at least {@link #possible} for every
- * other that is not down, and quorums are counted such that this is enough for any two to share a member.
+ * <p>The views of two nodes can differ, but only by one step. In Pekko Cluster, a member becomes up, exits or is
+ * removed only after every member that is not down has seen its previous status. A member that is {@link #certain} for
+ * one node is therefore at least {@link #possible} for every other node that is not down. The strategies rely on this
+ * to ensure that any two quorums share a member.
  *
- * @param voters sorted by node
+ * @param voters the members, sorted by node
  */
 public record Census(List<Voter> voters) {
-    /** Nobody. */
+    /** The view without any members. */
     public static final Census EMPTY = new Census(List.of());
 
     private static final Set<Phase> POSSIBLE = EnumSet.complementOf(EnumSet.of(Phase.EXITING));
@@ -31,7 +34,11 @@ public record Census(List<Voter> voters) {
     private static final Set<Phase> STAYING = EnumSet.of(Phase.JOINING, Phase.WEAKLY_UP, Phase.UP);
     private static final Set<Phase> DOWN = EnumSet.of(Phase.DOWN);
 
-    /** Copies and sorts the members, of which none may occur twice. */
+    /**
+     * Creates a view from a sorted copy of the members.
+     *
+     * @throws IllegalArgumentException if a node occurs more than once
+     */
     public Census {
         List<Voter> sorted = new ArrayList<>(voters);
         sorted.sort(Comparator.comparing(Voter::node));
@@ -44,12 +51,16 @@ public record Census(List<Voter> voters) {
         voters = List.copyOf(sorted);
     }
 
-    /** These members. */
+    /**
+     * Creates a view of the given members, which may be in any order.
+     *
+     * @throws IllegalArgumentException if a node occurs more than once
+     */
     public static Census of(Collection<Voter> voters) {
         return new Census(List.copyOf(voters));
     }
 
-    /** Those with {@code role}; all of them if it is empty. */
+    /** Returns a view of the members that have {@code role}, or this view if {@code role} is the empty string. */
     public Census withRole(String role) {
         return role.isEmpty()
                 ? this
@@ -58,7 +69,7 @@ public record Census(List<Voter> voters) {
                         .toList());
     }
 
-    /** Those who are not among {@code nodes}. */
+    /** Returns a view that omits the given nodes. */
     public Census without(Collection<NodeId> nodes) {
         return nodes.isEmpty()
                 ? this
@@ -67,7 +78,7 @@ public record Census(List<Voter> voters) {
                         .toList());
     }
 
-    /** What is known of {@code node}. */
+    /** Returns the entry for {@code node}, or an empty result if it is not a member. */
     public Optional<Voter> find(NodeId node) {
         for (Voter voter : voters) {
             if (voter.node().equals(node)) {
@@ -77,52 +88,62 @@ public record Census(List<Voter> voters) {
         return Optional.empty();
     }
 
-    /** Whether {@code node} is a member that has ever been up. */
+    /** Returns whether {@code node} is a member that has reached {@link Phase#UP}, whatever its status is now. */
     public boolean hasBeenUp(NodeId node) {
         return find(node).filter(Voter::hasBeenUp).isPresent();
     }
 
-    /** Whether {@code node} is a member and not decided to be out. */
+    /** Returns whether {@code node} is a member that has not been downed. */
     public boolean isIn(NodeId node) {
         return find(node).filter(voter -> PRESENT.contains(voter.phase())).isPresent();
     }
 
-    /** Who is decided to be out and not removed yet. */
+    /** Returns the members that have been downed but not yet removed. */
     public SortedSet<NodeId> down() {
         return membersIn(DOWN);
     }
 
-    /** All that are not down. */
+    /** Returns all members that have not been downed, including joining and exiting ones. */
     public SortedSet<NodeId> present() {
         return membersIn(PRESENT);
     }
 
-    /** Who counts, whatever has changed elsewhere meanwhile. */
+    /**
+     * Returns the members that are {@link Phase#UP}. They count toward their own side's quorum regardless of changes
+     * that this node has not seen yet.
+     */
     public SortedSet<NodeId> certain() {
         return membersIn(CERTAIN);
     }
 
     /**
-     * Who could count for somebody else: who joins may be up there, and who is down is, for those who have not heard of it, a
-     * member like any other.
+     * Returns the members that could count toward a quorum in another node's view, which are all members except exiting
+     * ones. A joining member may already be up in that view, and a downed member is an ordinary member to nodes that
+     * have not learned of the downing.
      */
     public SortedSet<NodeId> possible() {
         return membersIn(POSSIBLE);
     }
 
-    /** Who is neither out nor about to leave. */
+    /**
+     * Returns the members that are joining, weakly up or up. This excludes members that are leaving, exiting or down.
+     */
     public SortedSet<NodeId> staying() {
         return membersIn(STAYING);
     }
 
-    /** Who counts if nothing has changed elsewhere. */
+    /**
+     * Returns the members that are up or leaving. These are the members that count toward a quorum if this view is up
+     * to date.
+     */
     public SortedSet<NodeId> settled() {
         return membersIn(SETTLED);
     }
 
     /**
-     * Who has ever been up and has not left: those who are {@link #certain} for anybody who is as far as this node, or behind. Changes
-     * only when everybody who is not down has seen what was before.
+     * Returns the members that have reached {@link Phase#UP} and are not exiting. They are the members that can be
+     * {@link #certain} for a node whose view is the same as this one or older. The set changes only after every member
+     * that is not down has seen the previous state.
      */
     public SortedSet<NodeId> established() {
         SortedSet<NodeId> established = possible();
@@ -130,7 +151,10 @@ public record Census(List<Voter> voters) {
         return established;
     }
 
-    /** The one that is up while all others are still joining, if so: only it can make them up, so nobody is ahead of it. */
+    /**
+     * Returns the only member that is up if all other members are still joining, and an empty result otherwise. Only
+     * that member can move the others to up, so no node can have a newer view than it has.
+     */
     public Optional<NodeId> founder() {
         SortedSet<NodeId> pastJoining = membersIn(EnumSet.complementOf(EnumSet.of(Phase.JOINING, Phase.WEAKLY_UP)));
         return pastJoining.size() == 1 && pastJoining.equals(certain())
@@ -139,8 +163,9 @@ public record Census(List<Voter> voters) {
     }
 
     /**
-     * Whether {@code side} is all there is, and so a quorum by any rule. Those who exit have left already, unless nobody is certain:
-     * then each could be all there is in its own eyes.
+     * Returns whether {@code side} contains the whole cluster, which makes it a quorum under every strategy. Exiting
+     * members are not required, because they have already left. If no member is up, however, they are required, since
+     * otherwise each of them could regard itself as the whole cluster.
      */
     public boolean isWhole(SortedSet<NodeId> side) {
         return side.containsAll(certain().isEmpty() ? membersIn(EnumSet.allOf(Phase.class)) : possible());

@@ -4,37 +4,48 @@ import dev.muster.membership.NodeId;
 import java.util.List;
 
 /**
- * Somebody is to be downed: who, why, and all that was seen when it was decided, so that it can be judged again later.
+ * A decision to down one or more members. It includes the complete view on which it was based, so that it can be
+ * evaluated again later. {@code Membership.decisions()} returns a node's recent decisions, and
+ * {@code Membership.onDecision} subscribes to new ones.
  *
- * @param self who decides
- * @param ground why
- * @param victims whom it downs, in the order of their names, and itself last
- * @param strategy which side of a split goes on
- * @param judgement what it made of the picture
- * @param picture what it saw
+ * @param self the node that made the decision
+ * @param ground the reason for the decision
+ * @param victims the members to down, sorted by node, except that the deciding node comes last if it is included
+ * @param strategy the strategy that was in effect
+ * @param judgement the result of applying {@code strategy} to {@code picture}
+ * @param picture the deciding node's view of the cluster at the time
  */
 public record Decision(
         NodeId self, Ground ground, List<NodeId> victims, Strategy strategy, Judgement judgement, Picture picture) {
-    /** Why somebody is downed. */
+    /** The reason why members are downed. */
     public enum Ground {
-        /** A quorum found that its process has ended. */
+        /** A quorum confirmed that the member's process has exited. */
         CRASH,
-        /** A quorum does not reach it, and it can act no more. */
+        /** The member is unreachable, and a quorum confirmed that its lease has expired. */
         SPLIT,
-        /** The node itself belongs to the side that lost. */
+        /**
+         * The deciding node downs itself because it is on the losing side of a partition or was removed from the
+         * cluster record in the store.
+         */
         LOST,
-        /** So many have removed the node itself, or may have, that it can get no lease again. */
+        /**
+         * The deciding node downs itself because so many members have removed it, or may have, that it can never obtain
+         * a lease again.
+         */
         REMOVED,
-        /** The node itself had no lease for too long, whoever it heard. */
+        /**
+         * The deciding node downs itself because it has had no lease for too long, even though it does not appear to be
+         * on a losing side. The limit is ten lease periods or {@code give-up-after}, whichever is longer.
+         */
         NO_LEASE
     }
 
-    /** Copies the victims. */
+    /** Creates a decision with an unmodifiable copy of {@code victims}. */
     public Decision {
         victims = List.copyOf(victims);
     }
 
-    /** Whether the node ends itself. */
+    /** Returns whether the deciding node downs itself, that is, whether {@link #victims} contains {@link #self}. */
     public boolean isOwnEnd() {
         return victims.contains(self);
     }

@@ -5,15 +5,16 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** The last {@value #CAPACITY} decisions of a node, for whoever wants to know later. Older ones are dropped. Not thread safe. */
+/**
+ * Keeps a node's last {@value #CAPACITY} downing decisions for later inspection and discards older ones. Not thread
+ * safe.
+ */
 @Pure
 public final class DecisionHistory {
-    /** How many are kept. */
     public static final int CAPACITY = 100;
 
     private final Deque<Decision> decisions = new ArrayDeque<>();
 
-    /** Keeps {@code decision}. */
     public void add(Decision decision) {
         if (decisions.size() == CAPACITY) {
             decisions.removeFirst();
@@ -21,7 +22,7 @@ public final class DecisionHistory {
         decisions.addLast(decision);
     }
 
-    /** Those that are kept, the oldest first. */
+    /** Returns the retained decisions, oldest first. */
     public List<Decision> decisions() {
         return List.copyOf(decisions);
     }

@@ -19,13 +19,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * {@link Decision}s as text: one line with all that was seen, for a log, from which it can be judged again. Fields are separated by
- * spaces, entries of a list by commas, parts of an entry by slashes. Any other character than letters, digits and {@code . _ : # -} is written
- * as a percent sign and four hexadecimal digits, so that nothing in a name can end a field or a line.
+ * Formats a {@link Decision} as one log line and parses it back. The line contains the node's complete view, so the
+ * decision can be evaluated again from the log alone.
+ *
+ * <p>Fields are separated by spaces, list entries by commas, and the parts of an entry by slashes. Every character
+ * other than ASCII letters, digits and {@code . _ : # -} is escaped as a percent sign and four hexadecimal digits, so
+ * that a host or role name cannot end a field or the line.
  */
 @Pure
 public final class DecisionLogFormat {
-    /** What each text begins with. */
+    /** Starts every formatted decision and identifies the version of the format. */
     public static final String PREFIX = "downing-decision/1";
 
     private static final String UNVERSIONED_PREFIX = "downing-decision";
@@ -40,7 +43,7 @@ public final class DecisionLogFormat {
 
     private DecisionLogFormat() {}
 
-    /** The line of {@code decision}, without a line break. */
+    /** Formats {@code decision} as a single line without a line terminator. */
     public static String format(Decision decision) {
         Picture picture = decision.picture();
         Judgement judgement = decision.judgement();
@@ -68,10 +71,11 @@ public final class DecisionLogFormat {
     }
 
     /**
-     * The decision in a line of a log, also of a colored one or one in JSON; whatever stands before and after it is skipped. Empty if there
-     * is none.
+     * Parses the decision in a log line, ignoring any text before and after it. The line may contain ANSI colors or be
+     * JSON.
      *
-     * @throws IllegalArgumentException if one begins there but is damaged; says which field is
+     * @return the decision, or an empty result if the line contains none
+     * @throws IllegalArgumentException if the line contains a malformed decision; the message names the field
      */
     public static Optional<Decision> parse(String line) {
         Matcher text = DECISION_PATTERN.matcher(stripColorsAndJsonEscapes(line));
@@ -82,7 +86,7 @@ public final class DecisionLogFormat {
         for (String field : text.group(1).strip().split(" ", -1)) {
             int equals = field.indexOf('=');
             if (equals < 0 && fields.containsKey(LAST_FIELD)) {
-                break; // what the log's pattern has after the message
+                break; // The rest is text that the log pattern appends to the message.
             }
             if (equals < 0 || fields.put(field.substring(0, equals), field.substring(equals + 1)) != null) {
                 throw new IllegalArgumentException(
@@ -112,7 +116,10 @@ public final class DecisionLogFormat {
                 picture));
     }
 
-    /** Without colors and the escapes of JSON; a decision has neither an escape character nor a backslash. */
+    /**
+     * Removes ANSI colors and decodes JSON escapes. This is safe because a formatted decision contains neither escape
+     * characters nor backslashes.
+     */
     private static String stripColorsAndJsonEscapes(String line) {
         if (!line.contains(UNVERSIONED_PREFIX)) {
             return line;
@@ -136,7 +143,7 @@ public final class DecisionLogFormat {
         }
         try {
             return parser.apply(value);
-        } catch (RuntimeException cause) { // of numbers, enums, times, missing parts and values out of range
+        } catch (RuntimeException cause) { // Any invalid or missing part.
             throw new IllegalArgumentException("malformed decision: invalid " + name + " \"" + value + "\"", cause);
         }
     }

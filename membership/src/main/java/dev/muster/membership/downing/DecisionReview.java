@@ -10,25 +10,31 @@ import java.util.SortedSet;
 import java.util.stream.Collectors;
 
 /**
- * A decision judged again, and told to people.
+ * Evaluates a past downing decision again and describes it for an operator.
  *
- * @param decision what was decided
- * @param judgement what is made of the same picture now
+ * @param decision the original decision
+ * @param judgement the result of evaluating the decision's view with the current code
  */
 public record DecisionReview(Decision decision, Judgement judgement) {
-    /** Judges {@code decision} again. */
+    /** Evaluates the view in {@code decision} again, with the strategy that was in effect then. */
     public static DecisionReview of(Decision decision) {
         return new DecisionReview(decision, Judgement.of(decision.picture(), decision.strategy()));
     }
 
-    /** Whether the picture is judged as it was then. That a process has ended is no part of the picture. */
+    /**
+     * Returns whether the view evaluates to the same result as it did originally. The victims of a crash cannot be
+     * checked, because the view does not record process exits.
+     */
     public boolean matchesOriginal() {
         boolean coversVictims = decision.ground() != Decision.Ground.SPLIT
                 || judgement.victims().containsAll(decision.victims());
         return coversVictims && judgement.equals(decision.judgement());
     }
 
-    /** Who downed whom, and why. */
+    /**
+     * Describes which node downed which members, and why. The console recognizes this text by a pattern, so its overall
+     * shape must not change.
+     */
     public String summary() {
         String victims = joinAddresses(decision.victims());
         String reason = switch (decision.ground()) {
@@ -55,7 +61,10 @@ public record DecisionReview(Decision decision, Judgement judgement) {
         return new Split(picture.census(), unreachable).reachable().size();
     }
 
-    /** What this side would have done by each strategy, one line each; one line for all of them where they have no say. */
+    /**
+     * Describes what this side would have done under each strategy, one line per strategy. Returns a single line if the
+     * decision did not depend on the strategy.
+     */
     public List<String> describeAlternatives() {
         if (decision.ground() == Decision.Ground.CRASH) {
             return List.of("every strategy: a member whose process has exited is removed");
@@ -94,7 +103,10 @@ public record DecisionReview(Decision decision, Judgement judgement) {
         };
     }
 
-    /** Each strategy, with what suits the cluster: a quorum of more than half of it, and its oldest member for a referee. */
+    /**
+     * Returns every strategy with settings that suit this cluster: the static quorum is a majority of the members, and
+     * the referee is the oldest member.
+     */
     private List<Strategy> comparisonStrategies() {
         Census census = decision.picture().census();
         List<Strategy> strategies = new ArrayList<>();

@@ -6,19 +6,26 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 
-/** Whether a refused connection comes from a member's own host, so that it proves the member's end. Both ends have to be direct for that. */
+/**
+ * Determines whether a node's connections are direct, with no proxy or firewall in between. A refused connection proves
+ * that a member's process has exited only if the refusal comes from the member's own host, which requires both nodes to
+ * have direct connections.
+ */
 public final class DirectConnections {
-    /** On, off or auto. */
+    /** The configuration key, whose value is {@code on}, {@code off} or {@code auto}. */
     public static final String SETTING = "muster.downing.direct-connections";
 
-    /** The role of a member whose connections are not direct, by which the others know it. */
+    /** The cluster role with which a member advertises that its connections are not direct. */
     public static final String BEHIND_PROXY_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "behind-proxy";
 
     private static final String ARTERY_PREFIX = "pekko.remote.artery.";
 
     private DirectConnections() {}
 
-    /** Whether they are at the node with this configuration: as the setting says, or else if it listens where others look for it. */
+    /**
+     * Returns whether the node with this configuration has direct connections. With {@code auto}, that is the case if
+     * the node binds to the same address that it advertises.
+     */
     public static boolean areDirect(Config config) {
         if (!isAuto(config)) {
             return config.getBoolean(SETTING);
@@ -31,7 +38,7 @@ public final class DirectConnections {
                 && (boundHost.isEmpty() || boundHost.equals(host) || isBoundToCanonicalHost(host, boundHost));
     }
 
-    /** Whether a node is to find that out by itself. */
+    /** Returns whether the setting is {@code auto}. */
     public static boolean isAuto(Config config) {
         return config.getString(SETTING).equalsIgnoreCase("auto");
     }

@@ -3,7 +3,10 @@ package dev.muster.membership.downing;
 import dev.muster.membership.NodeId;
 import java.util.SortedSet;
 
-/** Nobody goes on when anybody is missing: for those who rather start anew than decide. */
+/**
+ * The strategy that downs every member as soon as any member is unreachable. It suits clusters for which a full restart
+ * is preferable to choosing a side.
+ */
 public record DownAll() implements Strategy {
     @Override
     public Verdict decide(Split split) {

@@ -6,23 +6,34 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What a node makes of a picture.
+ * The result of applying a {@link Strategy} to a node's view of the cluster: which side survives, and which members
+ * this side would down.
  *
- * @param verdict what the strategy says of the split, if there is one
- * @param victims whom this side would down, if its verdict is {@link Verdict#DOWN_UNREACHABLE}
- * @param spared who would have to go for broken links, but are too many: at most a minority is downed for what others say of it
+ * @param verdict the strategy's verdict on the partition; {@link Verdict#KEEP_ALL} if no member needs to be downed, and
+ *     {@link Verdict#DOWN_UNREACHABLE} if members are downed only because of broken links
+ * @param victims the members that this side would down; empty unless the verdict is {@link Verdict#DOWN_UNREACHABLE}
+ * @param spared the members that would have to be downed to eliminate all broken links, but are kept because the rest
+ *     would not be a majority
  */
 public record Judgement(Verdict verdict, SortedSet<NodeId> victims, SortedSet<NodeId> spared) {
     private static final Strategy MAJORITY = new KeepMajority("");
     private static final SortedSet<NodeId> NO_MEMBERS = Collections.emptySortedSet();
 
-    /** Copies the nodes. */
+    /** Creates a result with unmodifiable copies of both sets. */
     public Judgement {
         victims = Collections.unmodifiableSortedSet(new TreeSet<>(victims));
         spared = Collections.unmodifiableSortedSet(new TreeSet<>(spared));
     }
 
-    /** The judgement on {@code picture}: the same wherever the same is seen. */
+    /**
+     * Evaluates {@code picture} under {@code strategy}. The result is deterministic, so nodes with the same view reach
+     * the same result.
+     *
+     * <p>A member that is reported as unreachable counts as being on the other side of a partition, unless
+     * {@link Picture#isHeard} shows that it is alive. In that case only a link is broken, and just enough members are
+     * downed for the rest to reach each other. Reports by downed members and reports about downed or exiting members
+     * are ignored.
+     */
     public static Judgement of(Picture picture, Strategy strategy) {
         Census census = picture.census();
         SortedSet<NodeId> unreachable = new TreeSet<>();
@@ -58,7 +69,7 @@ public record Judgement(Verdict verdict, SortedSet<NodeId> victims, SortedSet<No
         return new Judgement(Verdict.DOWN_UNREACHABLE, victims, NO_MEMBERS);
     }
 
-    /** Whether it is still to be decided what becomes of {@code node}: the leader removes who is down or exits. */
+    /** Downed and exiting members need no decision, because Pekko's leader removes them anyway. */
     private static boolean isDownable(Census census, NodeId node) {
         return census.isIn(node)
                 && census.find(node)
@@ -66,7 +77,10 @@ public record Judgement(Verdict verdict, SortedSet<NodeId> victims, SortedSet<No
                         .isEmpty();
     }
 
-    /** Whether this side has lost, as far as it sees. */
+    /**
+     * Returns whether this node is on a side that must shut down, meaning that the verdict is
+     * {@link Verdict#DOWN_REACHABLE} or {@link Verdict#DOWN_ALL}.
+     */
     public boolean isLost() {
         return verdict == Verdict.DOWN_REACHABLE || verdict == Verdict.DOWN_ALL;
     }

@@ -4,23 +4,27 @@ import dev.muster.membership.NodeId;
 import java.util.SortedSet;
 
 /**
- * The larger side goes on; of two equal ones, the one with the lowest address, or the first that has the store strike
- * out the other. As in Pekko, members that may have changed their phase on the other side count against this one;
- * unlike there, ties go by all who are counted, and who is down counts until it is removed (ADR 10).
+ * The strategy that keeps the larger side. Of two equal sides, it keeps either the one with the lowest address or the
+ * first one to evict the other from the cluster record in the store.
  *
- * @param role only members with it are counted; all if it is empty
- * @param tieBreaker which of two equal sides goes on
+ * <p>As in Pekko, members whose status may have changed on the other side count against this side. Unlike in Pekko, the
+ * lowest address is chosen among all counted members, and a downed member counts until it is removed (ADR 10).
+ *
+ * @param role the role that a member needs in order to be counted, or the empty string to count all members
+ * @param tieBreaker how to choose between two equal sides
  */
 public record KeepMajority(String role, TieBreaker tieBreaker) implements Strategy {
-    /** Which of two equal sides goes on. */
+    /**
+     * How to choose between two equal sides. The constant names appear in logged decisions, so they must not change.
+     */
     public enum TieBreaker {
-        /** That with the lowest address. */
+        /** The side that contains the lowest address survives. */
         LOWEST_ADDRESS,
-        /** Either, once the store has struck out the other. */
+        /** The first side to evict the other from the cluster record survives. */
         STORE
     }
 
-    /** The side with the lowest address wins a tie. */
+    /** Creates the strategy with the lowest address as the tie breaker. */
     public KeepMajority(String role) {
         this(role, TieBreaker.LOWEST_ADDRESS);
     }

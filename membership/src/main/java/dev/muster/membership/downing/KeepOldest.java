@@ -6,17 +6,20 @@ import java.util.List;
 import java.util.SortedSet;
 
 /**
- * The side with the oldest member goes on. For those whose singletons must not move.
+ * The strategy that keeps the side with the oldest member. It suits clusters whose singletons must not move.
  *
- * @param ifAlone what becomes of an oldest member that is cut off from all others
- * @param role only members with it are counted; all if it is empty
+ * @param ifAlone what happens to the oldest member when it is cut off from all others
+ * @param role the role that a member needs in order to be counted, or the empty string to count all members
  */
 public record KeepOldest(IfAlone ifAlone, String role) implements Strategy {
-    /** What becomes of an oldest member that is alone. */
+    /**
+     * What happens to the oldest member when it is cut off from all others. The constant names appear in logged
+     * decisions, so they must not change.
+     */
     public enum IfAlone {
-        /** It is downed when there are at least two others, so that its crash does not end the cluster. */
+        /** The oldest member is downed if there are at least two other members, so the cluster survives its crash. */
         DOWN,
-        /** It goes on, and its crash ends the cluster. */
+        /** The oldest member survives, so its crash shuts down the cluster. */
         KEEP
     }
 
@@ -43,7 +46,10 @@ public record KeepOldest(IfAlone ifAlone, String role) implements Strategy {
         return census.isWhole(side) || survives(hasOldest(counted, side), thisSide, otherSide);
     }
 
-    /** With {@link IfAlone#DOWN}, two of three will do: to have the oldest, to be two, and to miss no more than one. */
+    /**
+     * With {@link IfAlone#DOWN}, a side survives if it meets two of three conditions: it contains the oldest member, it
+     * has at least two members, and at most one member is on the other side.
+     */
     private boolean survives(boolean hasOldest, int thisSide, int otherSide) {
         boolean isAlone = thisSide < 2;
         boolean isAtMostOneMissing = otherSide < 2;
@@ -53,7 +59,10 @@ public record KeepOldest(IfAlone ifAlone, String role) implements Strategy {
         };
     }
 
-    /** Whether {@code side} has the oldest, whoever that is for others: if it leaves or is down, the next one may be, too. */
+    /**
+     * Returns whether {@code side} contains every member that some node could regard as the oldest. If the oldest
+     * member is leaving or down, another node may already regard the next one as the oldest.
+     */
     private static boolean hasOldest(Census counted, SortedSet<NodeId> side) {
         for (Voter voter : sortByAge(counted, counted.established())) {
             if (!side.contains(voter.node())) {

@@ -6,14 +6,13 @@ import dev.muster.membership.address.HostName;
 import java.util.SortedSet;
 
 /**
- * The side with the member at one address goes on, if it is not too small. For a cluster around one node that it cannot do without:
- * when the referee is lost, so is the cluster.
+ * The strategy that keeps the side with the member at a given address, the referee, provided that this side is large
+ * enough. It suits clusters that depend on one node: if the referee is lost, the whole cluster shuts down.
  *
- * @param referee where that member listens
- * @param minMembers how many members that side needs, the referee included; at least 1
+ * @param referee the address of the referee
+ * @param minMembers the minimum size of the surviving side, including the referee; at least 1
  */
 public record KeepReferee(ContactPoint referee, int minMembers) implements Strategy {
-    /** Checks the least size. */
     public KeepReferee {
         if (minMembers < 1) {
             throw new IllegalArgumentException("least must be at least 1, was " + minMembers);

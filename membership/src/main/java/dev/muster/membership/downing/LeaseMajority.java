@@ -5,15 +5,16 @@ import java.time.Duration;
 import java.util.SortedSet;
 
 /**
- * The side that acquires a lease kept outside of the cluster goes on; the minority tries later. As the minority may
- * win, no quorum of members says who may act, and only the margin before a removal keeps the sides apart.
+ * The strategy that keeps the side that acquires an external lease, with a head start for the majority. Because the
+ * minority can win, no quorum of members controls which nodes may act, and only the removal margin keeps the two sides
+ * from acting at the same time.
  *
- * @param role only members with it are counted; all if it is empty
- * @param minorityDelay how long the smaller side lets the other one try first; not negative
- * @param releaseAfter how long the lease is kept once the others are removed: longer than they may take to notice; not negative
+ * @param role the role that a member needs in order to be counted, or the empty string to count all members
+ * @param minorityDelay how long the smaller side waits before it tries to acquire the lease; not negative
+ * @param releaseAfter how long to keep the lease after the other side has been removed; not negative, and longer than
+ *     the other side can take to notice the partition
  */
 public record LeaseMajority(String role, Duration minorityDelay, Duration releaseAfter) implements Strategy {
-    /** Checks the times. */
     public LeaseMajority {
         if (minorityDelay.isNegative()) {
             throw new IllegalArgumentException("minorityDelay must not be negative, was " + minorityDelay);
@@ -23,13 +24,13 @@ public record LeaseMajority(String role, Duration minorityDelay, Duration releas
         }
     }
 
-    /** Goes on provided that the lease is acquired. */
+    /** Always keeps this side. The verdict takes effect only if the external lease is then acquired. */
     @Override
     public Verdict decide(Split split) {
         return Verdict.DOWN_UNREACHABLE;
     }
 
-    /** How long the side that sees {@code split} lets the other one try first. */
+    /** Returns how long the side that observes {@code split} waits before it tries to acquire the external lease. */
     public Duration acquireDelay(Split split) {
         boolean isMinority = new KeepMajority(role).decide(split) == Verdict.DOWN_REACHABLE;
         return isMinority ? minorityDelay : Duration.ZERO;

@@ -14,7 +14,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.zip.GZIPInputStream;
 
-/** The text of a log as people keep and send it: packed by gzip or not, in UTF-8 or in the UTF-16 of Windows. */
+/**
+ * Opens a log file as text. The file may be gzipped, and may be encoded in UTF-8 or, as is common on Windows, in
+ * UTF-16.
+ */
 final class LogFileReader {
     private static final int MAX_HEADER_BYTES = 6;
     private static final Map<String, byte[]> UNSUPPORTED_MAGIC_NUMBERS = new LinkedHashMap<>();
@@ -31,7 +34,8 @@ final class LogFileReader {
     /**
      * Opens {@code file}, which may be a pipe.
      *
-     * @throws IOException if it cannot be read: one clause that says why
+     * @throws IOException if the file cannot be read; the message is a clause that the caller can print after the file
+     *     name
      */
     static BufferedReader open(Path file) throws IOException {
         if (Files.isDirectory(file)) {
@@ -69,7 +73,7 @@ final class LogFileReader {
         }
     }
 
-    /** Text in UTF-16 begins with a mark, or else with a letter, one of whose two bytes is zero. */
+    /** UTF-16 text starts either with a byte order mark or with an ASCII character, one of whose two bytes is zero. */
     private static Charset detectCharset(byte[] header) {
         if (startsWith(header, 0xfe, 0xff) || startsWith(header, 0xff, 0xfe)) {
             return StandardCharsets.UTF_16;

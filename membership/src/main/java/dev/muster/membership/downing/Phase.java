@@ -1,17 +1,23 @@
 package dev.muster.membership.downing;
 
-/** Where a member stands in its life, as Pekko Cluster has it. */
+/** The status of a member in its lifecycle. The constants mirror Pekko Cluster's {@code MemberStatus}. */
 public enum Phase {
-    /** Accepted; becomes up once everybody has seen that. */
+    /** The member has been accepted, and becomes up once all members have seen that. */
     JOINING,
-    /** As {@link #JOINING}, while somebody is unreachable. */
+    /**
+     * The member is still joining, and cannot become up because some member is unreachable. Downing treats this status
+     * like {@link #JOINING}.
+     */
     WEAKLY_UP,
-    /** Counted. */
+    /** The member is a full member and counts toward quorums. */
     UP,
-    /** Wishes to leave; exits once everybody has seen that. */
+    /** The member is leaving gracefully, and moves to {@link #EXITING} once all members have seen that. */
     LEAVING,
-    /** Has handed over and is about to go. */
+    /** The member has handed off its work and is about to be removed. */
     EXITING,
-    /** Decided to be out, and removed once everybody who is not has seen that. */
+    /**
+     * The member has been downed, which is irreversible. It is removed once all members that are not down have seen
+     * that.
+     */
     DOWN
 }

@@ -10,14 +10,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * All that one node sees when it decides: what the members have told each other through Pekko's gossip, and what SWIM holds of
- * them here.
+ * An immutable snapshot of the cluster as one node sees it, which is the input to a downing decision. It combines the
+ * state that Pekko Cluster gossips with the local state of the SWIM failure detector.
  *
  * @param census the members of this node's data center
- * @param accusations who does not reach whom
- * @param seen who has seen the newest state of the gossip
- * @param statuses what SWIM holds of members; empty where it does not run
- * @param isolation whether this node hears anybody; what SWIM holds means nothing while it does not
+ * @param accusations the reports of which members cannot reach which others
+ * @param seen the members that have seen the latest gossip state
+ * @param statuses the status of each member according to SWIM; empty if SWIM is not running
+ * @param isolation whether this node receives messages from any other node; {@code statuses} is unreliable while it
+ *     does not
  */
 public record Picture(
         Census census,
@@ -25,7 +26,7 @@ public record Picture(
         SortedSet<NodeId> seen,
         SortedMap<NodeId, Status> statuses,
         Isolation isolation) {
-    /** Nothing is known. */
+    /** The snapshot of a node that has no information about the cluster yet. */
     public static final Picture EMPTY = new Picture(
             Census.EMPTY,
             Collections.emptySortedSet(),
@@ -33,28 +34,35 @@ public record Picture(
             Collections.emptySortedMap(),
             Isolation.CONNECTED);
 
-    /** Copies all. */
+    /** Creates a snapshot with unmodifiable copies of the collections. */
     public Picture {
         accusations = Collections.unmodifiableSortedSet(new TreeSet<>(accusations));
         seen = Collections.unmodifiableSortedSet(new TreeSet<>(seen));
         statuses = Collections.unmodifiableSortedMap(new TreeMap<>(statuses));
     }
 
-    /** Whether an accused member is heard of all the same, so that it is the link that is broken. */
+    /**
+     * Returns whether a member that is reported as unreachable is nevertheless known to be alive, in which case only a
+     * link is broken. The result comes from SWIM if SWIM has a status for the member and this node is not isolated.
+     * Otherwise, the member counts as alive if it has seen the latest gossip state.
+     */
     public boolean isHeard(NodeId accused) {
         Status status = statuses.get(accused);
         boolean hasSwimStatus = isolation == Isolation.CONNECTED && status != null;
         return hasSwimStatus ? status == Status.ALIVE : seen.contains(accused);
     }
 
-    /** Who is accused by anybody. */
+    /** Returns a new set of the members that at least one member reports as unreachable. */
     public SortedSet<NodeId> accused() {
         SortedSet<NodeId> accused = new TreeSet<>();
         accusations.forEach(accusation -> accused.add(accusation.accused()));
         return accused;
     }
 
-    /** Of whom it is worth knowing whether they have ended: who is accused or down, or whom SWIM doubts. */
+    /**
+     * Returns a new set of the members whose process may have exited, and whose ports are therefore worth probing.
+     * These are the members that are reported as unreachable, are down, or are not alive according to SWIM.
+     */
     public SortedSet<NodeId> doubted() {
         SortedSet<NodeId> doubted = accused();
         for (Voter voter : census.voters()) {
@@ -66,7 +74,10 @@ public record Picture(
         return doubted;
     }
 
-    /** Whether another run than {@code node} listens at its address, and that one is not known any more. */
+    /**
+     * Returns whether {@code node} has been replaced by a restart: SWIM no longer lists it, but lists a live node with
+     * the same host and port and a different uid.
+     */
     public boolean isAnotherThere(NodeId node) {
         SortedMap<NodeId, Status> atSameAddress = statuses.subMap(
                 new NodeId(node.host(), node.port(), Long.MIN_VALUE),
@@ -74,7 +85,9 @@ public record Picture(
         return !atSameAddress.containsKey(node) && atSameAddress.containsValue(Status.ALIVE);
     }
 
-    /** Whether SWIM doubts {@code node}, or knows that this run has ended. */
+    /**
+     * Returns whether SWIM has a status other than alive for {@code node}. Always false while this node is isolated.
+     */
     boolean isSuspectedBySwim(NodeId node) {
         return isolation == Isolation.CONNECTED && statuses.getOrDefault(node, Status.ALIVE) != Status.ALIVE;
     }

@@ -9,8 +9,13 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * {@code muster sbr replay FILE}: finds the downing decisions in a log, tells each in words, judges it again, and says what other
- * strategies would have done. Needs no actor system.
+ * The {@code muster sbr replay FILE} command. It finds the downing decisions in a node's log, explains each one,
+ * evaluates it again, and shows what the other strategies would have done. It does not need an actor system, so it also
+ * runs from an application's class path:
+ *
+ * <pre>{@code
+ * java -cp 'lib/*' dev.muster.membership.downing.Replay replay node.log
+ * }</pre>
  */
 public final class Replay {
     private static final int EXIT_OK = 0;
@@ -25,7 +30,12 @@ public final class Replay {
         this.out = out;
     }
 
-    /** Ends with 1 if a decision is damaged or judged otherwise than then, and with 2 if there is no such file. */
+    /**
+     * Runs the command and exits the JVM. The exit code is 0 if every decision is reproduced, 1 if a decision is
+     * malformed or now evaluates differently, and 2 if the arguments are wrong or the file cannot be read.
+     *
+     * @param arguments the word {@code replay}, followed by the path of the log file
+     */
     public static void main(String[] arguments) {
         System.exit(run(System.out, System.err, arguments));
     }

@@ -2,9 +2,11 @@ package dev.muster.membership.downing;
 
 import java.util.List;
 
-/** The settings by which members decide who survives a partition: all of them have the same, or two sides could go on. */
+/**
+ * Lists the keys of the downing settings that must be identical on all members. If they differed, both sides of a
+ * partition could survive.
+ */
 public final class SharedDowningKeys {
-    /** Their keys. */
     public static final List<String> KEYS = List.of(
             "muster.downing.dry-run",
             "muster.downing.hosts-ask-for-lease",

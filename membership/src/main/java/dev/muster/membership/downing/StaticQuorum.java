@@ -4,14 +4,13 @@ import dev.muster.membership.NodeId;
 import java.util.SortedSet;
 
 /**
- * The side with at least so many members goes on. With more than {@code 2 * size - 1} members there could be two of them, so then
- * none does.
+ * The strategy that keeps the side with at least {@code size} members. In a cluster of more than {@code 2 * size - 1}
+ * members, two sides could reach that size, so neither survives.
  *
- * @param size how many; at least 1
- * @param role only members with it are counted; all if it is empty
+ * @param size the number of members that a side needs; at least 1
+ * @param role the role that a member needs in order to be counted, or the empty string to count all members
  */
 public record StaticQuorum(int size, String role) implements Strategy {
-    /** Checks the size. */
     public StaticQuorum {
         if (size < 1) {
             throw new IllegalArgumentException("size must be at least 1, was " + size);

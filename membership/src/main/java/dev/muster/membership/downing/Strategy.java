@@ -5,20 +5,31 @@ import dev.muster.membership.wire.Pure;
 import java.util.SortedSet;
 
 /**
- * Which side of a split goes on. The same on every node. Each is two rules that fit each other: what one side makes of a split,
- * as in Pekko's split-brain resolver, and which members together may let a node act.
+ * A split brain resolution strategy, which determines the side of a network partition that survives. It is selected by
+ * {@code muster.downing.strategy}, defaults to {@code keep-majority}, and must be the same on every node.
+ * Implementations are immutable.
+ *
+ * <p>A strategy consists of two consistent rules. {@link #decide} gives one side's verdict on a partition, as in
+ * Pekko's split brain resolver. {@link #holds} defines which sets of members form a quorum that can grant a node its
+ * lease.
  */
 @Pure
 public sealed interface Strategy permits KeepMajority, StaticQuorum, KeepOldest, KeepReferee, DownAll, LeaseMajority {
-    /** What the side of {@code split} that sees it should do. */
+    /** Returns what the side that observes {@code split} should do. */
     Verdict decide(Split split);
 
     /**
-     * Whether {@code side} is a quorum: two sides that are, seen by nodes that are not down, always share a member, whatever
-     * joins and leaves meanwhile. All members together are one.
+     * Returns whether {@code side} is a quorum. Any two quorums in the views of nodes that are not down share a member,
+     * even while members join and leave, and the whole cluster is always a quorum. The exception is
+     * {@code lease-majority}, which relies on an external lease and accepts any set.
+     *
+     * @param census the membership view in which to count
+     * @param side the members to test
      */
     boolean holds(Census census, SortedSet<NodeId> side);
 
-    /** Its name in the configuration. */
+    /**
+     * Returns the value of {@code muster.downing.strategy} that selects this strategy, such as {@code keep-majority}.
+     */
     String name();
 }

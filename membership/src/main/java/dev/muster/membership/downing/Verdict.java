@@ -1,13 +1,16 @@
 package dev.muster.membership.downing;
 
-/** What a strategy makes of a split, seen from one side. */
+/** The outcome of applying a {@link Strategy} to a network partition, from the point of view of one side. */
 public enum Verdict {
-    /** Nobody is missing. */
+    /** No member needs to be downed. */
     KEEP_ALL,
-    /** This side goes on without the others. */
+    /** This side survives and downs the unreachable members. */
     DOWN_UNREACHABLE,
-    /** The other side goes on without this one. */
+    /** The other side survives, and this side downs itself. */
     DOWN_REACHABLE,
-    /** No side can be sure that it is the one to go on. */
+    /**
+     * Neither side can be sure that it is the only survivor, so this side downs itself and expects the other to do the
+     * same.
+     */
     DOWN_ALL
 }

@@ -6,18 +6,23 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A member, as far as downing cares.
+ * A cluster member, with the attributes that matter for downing decisions.
  *
- * @param node which run of which process
- * @param phase where it stands in its life
- * @param age its place in the order in which members became up, the oldest lowest; {@link #NOT_YET} before it is up
- * @param roles what it was started for
+ * @param node the member's identity
+ * @param phase the member's status
+ * @param age the member's position in the order in which members became up, which Pekko calls the up number. The oldest
+ *     member has the lowest value, and a member that has never been up has {@link #NOT_YET}
+ * @param roles the member's cluster roles
  */
 public record Voter(NodeId node, Phase phase, int age, SortedSet<String> roles) {
-    /** The age of a member that is not up yet. */
+    /** The {@link #age} of a member that has never been up. It sorts after every other age. */
     public static final int NOT_YET = Integer.MAX_VALUE;
 
-    /** Checks the age and copies the roles. */
+    /**
+     * Creates a member with an unmodifiable copy of {@code roles}.
+     *
+     * @throws IllegalArgumentException if {@code age} is negative
+     */
     public Voter {
         if (age < 0) {
             throw new IllegalArgumentException("age must be at least 0, was " + age);
@@ -25,17 +30,21 @@ public record Voter(NodeId node, Phase phase, int age, SortedSet<String> roles) 
         roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
     }
 
-    /** A member without roles. */
+    /**
+     * Creates a member without roles.
+     *
+     * @throws IllegalArgumentException if {@code age} is negative
+     */
     public static Voter of(NodeId node, Phase phase, int age) {
         return new Voter(node, phase, age, Collections.emptySortedSet());
     }
 
-    /** Whether it has ever been up. */
+    /** Returns whether this member has reached {@link Phase#UP}, whatever its status is now. */
     public boolean hasBeenUp() {
         return age != NOT_YET;
     }
 
-    /** The same member in another phase. */
+    /** Returns a copy of this member with the given status and the same node, age and roles. */
     public Voter in(Phase newPhase) {
         return new Voter(node, newPhase, age, roles);
     }

@@ -1,6 +1,7 @@
 /**
- * Who survives when members do not reach each other: the strategies of Pekko's split-brain resolver, and what they are told of the members. It also
- * reads the decisions in a node's log again.
+ * Decides which members survive a network partition. The package contains the strategies, modeled on those of Pekko's
+ * split brain resolver, the view of the cluster that they evaluate, and a command that replays the downing decisions in
+ * a node's log.
  */
 @NullMarked
 package dev.muster.membership.downing;

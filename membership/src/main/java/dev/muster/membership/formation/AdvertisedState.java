@@ -4,43 +4,52 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * What a node is with regard to clusters. It spreads through the metadata of the failure detector's group, so that every
- * node of the group knows whom it could join.
+ * The formation state that a node advertises to its peers. It is gossiped as SWIM metadata, so every node can see which
+ * clusters exist and through which nodes it can join them.
  *
- * @param kind what it is
- * @param clusterId of which cluster, for {@link Kind#FORMING} and {@link Kind#MEMBER}; else 0
- * @param lease whether it may act, for {@link Kind#MEMBER}; else {@link LeaseStatus#UNKNOWN}
+ * @param kind how far the node has progressed toward membership
+ * @param clusterId the node's cluster for {@link Kind#FORMING} and {@link Kind#MEMBER}, and 0 otherwise
+ * @param lease the status of the node lease for {@link Kind#MEMBER}, and {@link LeaseStatus#UNKNOWN} otherwise
  */
 public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease) {
-    /** How many bytes a standing takes at least; the lease is one more where it is told. */
+    /** The encoded size without the optional lease byte. */
     public static final int MIN_BYTES = 1 + Long.BYTES;
 
     private static final byte LEASE_VALID = 1;
     private static final byte LEASE_NONE = 2;
 
-    /** Whether a quorum of its cluster lets a member act. */
+    /** Whether a member holds a node lease from a quorum of its cluster. */
     public enum LeaseStatus {
-        /** The member does not say, as in releases that did not; it counts as one that may act. */
+        /** The node does not report its lease, as in earlier Muster versions. Such a member is assumed to hold one. */
         UNKNOWN,
-        /** It may. */
+        /** The member holds a valid lease. */
         VALID,
-        /** It may not: its side of a partition has no quorum, or it was not heard for a while. */
+        /**
+         * The member holds no lease, because its side of a partition has no quorum or its renewals have not arrived for
+         * a while.
+         */
         NONE
     }
 
-    /** The stages of a node's life in formation. */
+    /** How far a node has progressed toward membership. */
     public enum Kind {
-        /** Of no cluster, and started so recently that an earlier run of it may still be bound by a vote. */
+        /**
+         * The node has no cluster and started so recently that a vote cast at its address before a restart may still
+         * matter.
+         */
         YOUNG(1),
-        /** Of no cluster; forms one if it is the lowest contact point. */
+        /** The node has no cluster, and tries to form one if it is the contact point with the lowest address. */
         UNFORMED(2),
-        /** Of no cluster, and no contact point of its own: votes and joins, never forms. */
+        /**
+         * The node has no cluster and is not one of its own contact points. It can vote and join, but never forms a
+         * cluster.
+         */
         JOINER(3),
-        /** Of a cluster that is not confirmed yet and may be dissolved. */
+        /** The node belongs to a cluster that is not confirmed yet and may still be dissolved. */
         FORMING(4),
-        /** Of a confirmed cluster. */
+        /** The node is a member of a confirmed cluster. */
         MEMBER(5),
-        /** Was of a cluster and is no more: this run neither forms nor joins again. */
+        /** The node has left its cluster and never forms or joins one again. */
         OUT(6);
 
         private final int code;
@@ -49,13 +58,15 @@ public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease) {
             this.code = code;
         }
 
-        /** Whether a standing of this kind names a cluster. */
+        /** Returns whether a state of this kind carries a cluster id. */
         boolean hasCluster() {
             return this == FORMING || this == MEMBER;
         }
     }
 
-    /** Checks that exactly the kinds that have a cluster name one, and that only members have a lease. */
+    /**
+     * Checks that a cluster id is present exactly for the kinds that have one, and that only members report a lease.
+     */
     public AdvertisedState {
         if (kind.hasCluster() != (clusterId != 0)) {
             throw new IllegalArgumentException("clusterId must be nonzero for FORMING and MEMBER and 0 otherwise, was "
@@ -67,37 +78,38 @@ public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease) {
         }
     }
 
-    /** A standing without a cluster. */
     static AdvertisedState withoutCluster(Kind kind) {
         return new AdvertisedState(kind, 0, LeaseStatus.UNKNOWN);
     }
 
-    /** Of the cluster {@code clusterId}, which is confirmed. */
+    /** Returns the state of a member of a confirmed cluster that does not report its lease. */
     public static AdvertisedState member(long clusterId) {
         return member(clusterId, LeaseStatus.UNKNOWN);
     }
 
-    /** The same, saying whether it may act. */
     static AdvertisedState member(long clusterId, LeaseStatus lease) {
         return new AdvertisedState(Kind.MEMBER, clusterId, lease);
     }
 
-    /** Of the cluster {@code clusterId}, which is not confirmed. */
+    /** Returns the state of a node in an unconfirmed cluster. */
     static AdvertisedState forming(long clusterId) {
         return new AdvertisedState(Kind.FORMING, clusterId, LeaseStatus.UNKNOWN);
     }
 
-    /** Whether this is a member of a confirmed cluster. */
+    /** Returns whether the node is a member of a confirmed cluster. */
     public boolean isMember() {
         return kind == Kind.MEMBER;
     }
 
-    /** Whether this is a member of the confirmed cluster {@code otherClusterId}. */
+    /** Returns whether the node is a member of the confirmed cluster with the given id. */
     boolean isMemberOf(long otherClusterId) {
         return isMember() && clusterId == otherClusterId;
     }
 
-    /** The kind, the cluster, and the lease if it is told. */
+    /**
+     * Encodes this state as one byte for the kind, eight for the cluster id, and one for the lease status unless it is
+     * unknown.
+     */
     public byte[] toBytes() {
         byte[] bytes = new byte[lease == LeaseStatus.UNKNOWN ? MIN_BYTES : MIN_BYTES + 1];
         ByteBuffer.wrap(bytes).put((byte) kind.code).putLong(clusterId);
@@ -108,8 +120,8 @@ public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease) {
     }
 
     /**
-     * What {@link #toBytes} wrote; empty if these bytes are something else, as of a node that knows nothing of formation.
-     * Bytes behind the tenth are of a later version and skipped.
+     * Decodes the result of {@link #toBytes}. Returns empty for anything else, such as the metadata of a node that does
+     * not run formation. Bytes after the tenth belong to a later version and are skipped.
      */
     public static Optional<AdvertisedState> parse(byte[] bytes) {
         if (bytes.length < MIN_BYTES) {

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether a node may ask for votes now, and if not, why. Keeps no state. */
+/**
+ * Decides whether this node may request votes to form a cluster, and whether the votes it has collected are a quorum.
+ * This class has no mutable state of its own.
+ */
 final class CandidacyPolicy {
     private final NodeId self;
     private final FormationSettings settings;
@@ -25,9 +28,9 @@ final class CandidacyPolicy {
     }
 
     /**
-     * What stands in the way, as a sentence for people; null if nothing does.
+     * Returns the human-readable reason why this node may not request votes now, or null if it may.
      *
-     * @param maturity of this node
+     * @param maturity the maturity of this node
      */
     @Nullable
     String findBlockingReason(long nowNanos, FormationView view, FormationMessage.Maturity maturity) {
@@ -67,7 +70,7 @@ final class CandidacyPolicy {
         return null;
     }
 
-    /** How many must vote and join. */
+    /** Returns the number of nodes, including this one, that must vote for a new cluster and then join it. */
     int quorumSize() {
         return recordedCluster.quorumSize(settings.initialNodes());
     }
@@ -98,7 +101,10 @@ final class CandidacyPolicy {
                         + settings.youngPeriod().toMillis() + " ms, because it may have voted before a restart";
     }
 
-    /** Whether the contact points are known to be all there are, and all of them are here and of no cluster. */
+    /**
+     * Returns whether the contact points are a fixed list, and every one of them is live and belongs to no cluster.
+     * Only then do young votes count.
+     */
     private boolean areAllSeedsLiveAndUnformed(FormationView view) {
         int unformedCount = view.isSelfContactPoint() ? 1 : 0;
         for (AdvertisedState.Kind kind :
@@ -110,7 +116,10 @@ final class CandidacyPolicy {
                 && unformedCount == view.liveContacts().size();
     }
 
-    /** Whether the votes suffice to form a cluster. */
+    /**
+     * Returns whether the attempt has enough votes to form a cluster: either a quorum of mature votes, or a vote from
+     * every contact point of a fixed list.
+     */
     boolean hasQuorum(FormationAttempt attempt, FormationView view, FormationMessage.Maturity maturity) {
         var votersWithSelf = attempt.voters();
         votersWithSelf.add(self);

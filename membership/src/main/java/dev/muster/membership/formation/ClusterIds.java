@@ -3,15 +3,16 @@ package dev.muster.membership.formation;
 import java.util.random.RandomGenerator;
 
 /**
- * The ids of clusters. An id says when its cluster was formed, so that all who compare two clusters find the same one older, whatever
- * their own clocks say:
+ * Generates and compares cluster ids. An id contains the time at which the cluster was formed, so all nodes agree on
+ * which of two clusters is older, regardless of their own clocks:
  *
  * <pre>{@code
- *   12 bits: all ones | 32 bits: seconds since 1970, by the founder's wall clock | 20 bits: chance
+ *   12 bits: all ones | 32 bits: epoch seconds on the founder's wall clock | 20 bits: random
  * }</pre>
  *
- * <p>Earlier releases drew all 64 bits. Such a cluster is older than any of these unless the first twelve happen to be ones. Where a
- * founder's clock was wrong the younger cluster counts as the older one, for everybody.
+ * <p>Earlier Muster versions chose all 64 bits at random. Such an id counts as older than every id of this format,
+ * unless its first 12 bits happen to be ones. If a founder's clock was wrong, the younger cluster may count as the
+ * older one, but all nodes still agree.
  */
 final class ClusterIds {
     private static final int RANDOM_BITS = 20;
@@ -20,13 +21,13 @@ final class ClusterIds {
 
     private ClusterIds() {}
 
-    /** An id for a cluster that is formed now; never 0. */
+    /** Returns a new id for a cluster formed at the given time. The id is never 0. */
     static long generate(long epochSeconds, RandomGenerator random) {
         long seconds = Math.min(MAX_SECONDS, Math.max(0, epochSeconds));
         return MARKER | seconds << RANDOM_BITS | random.nextLong() >>> (Long.SIZE - RANDOM_BITS);
     }
 
-    /** Whether the cluster {@code clusterId} was formed before {@code otherClusterId}. */
+    /** Returns whether the first cluster was formed before the second, according to their ids. */
     static boolean isOlder(long clusterId, long otherClusterId) {
         return Long.compareUnsigned(clusterId, otherClusterId) < 0;
     }

@@ -5,15 +5,23 @@ import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Where a node learns its contact points. */
+/**
+ * The source from which a node discovers its contact points: a fixed list of seeds, a DNS name or a file. For a Muster
+ * {@code Node}, the setting {@code muster.discovery.method} selects it, and the default is {@code seeds}.
+ */
 public sealed interface ContactSource {
     /**
-     * A list in the configuration, the same on every node that is in it.
+     * A fixed list of contact points, as set by {@code muster.seeds}. Every node that appears in the list must be
+     * configured with the same list.
      *
-     * @param contacts where the first nodes run; at least one
+     * @param contacts the addresses of the seed nodes; at least one
      */
     record Listed(SortedSet<ContactPoint> contacts) implements ContactSource {
-        /** Copies the contacts. */
+        /**
+         * Creates the source with a copy of the contact points.
+         *
+         * @throws IllegalArgumentException if {@code contacts} is empty
+         */
         public Listed {
             contacts = Collections.unmodifiableSortedSet(new TreeSet<>(contacts));
             if (contacts.isEmpty()) {
@@ -23,13 +31,18 @@ public sealed interface ContactSource {
     }
 
     /**
-     * The addresses of one name.
+     * The IP addresses that a DNS name resolves to, as set by {@code muster.discovery.dns-name} and
+     * {@code muster.discovery.dns-port}.
      *
      * @param name a host name with A or AAAA records
-     * @param port where nodes listen on each of them, 1 to 65535
+     * @param port the port on which the nodes listen at each address, from 1 to 65535
      */
     record Dns(String name, int port) implements ContactSource {
-        /** Checks both. */
+        /**
+         * Creates the source.
+         *
+         * @throws IllegalArgumentException if the name is blank or the port is out of range
+         */
         public Dns {
             if (name.isBlank()) {
                 throw new IllegalArgumentException("name must not be blank");
@@ -41,12 +54,16 @@ public sealed interface ContactSource {
     }
 
     /**
-     * A file that someone keeps current.
+     * A file of contact points that is read again on every lookup, as set by {@code muster.discovery.file}.
      *
-     * @param path of the file: one {@code host:port} a line, {@code #} begins a comment
+     * @param path the path of the file, which has one {@code host:port} per line; {@code #} starts a comment
      */
     record File(String path) implements ContactSource {
-        /** Checks that there is a path. */
+        /**
+         * Creates the source.
+         *
+         * @throws IllegalArgumentException if the path is blank
+         */
         public File {
             if (path.isBlank()) {
                 throw new IllegalArgumentException("path must not be blank");

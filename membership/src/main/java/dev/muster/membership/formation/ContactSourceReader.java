@@ -9,11 +9,17 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.SortedSet;
 
-/** Contact points as somebody has written them down, which can be read before a node starts. */
+/**
+ * Creates the {@link ContactPointDiscovery} for a {@link ContactSource}, and reads the contact points that are
+ * available before a node starts.
+ */
 public final class ContactSourceReader {
     private ContactSourceReader() {}
 
-    /** Those in a list or a file; none if there are others, or nobody can read them now. */
+    /**
+     * Returns the contact points of a list or a file. Returns an empty set for a DNS source or a file that cannot be
+     * read.
+     */
     public static SortedSet<ContactPoint> readStaticContacts(ContactSource source) {
         try {
             return source instanceof ContactSource.Dns
@@ -24,7 +30,6 @@ public final class ContactSourceReader {
         }
     }
 
-    /** What reads {@code source}. */
     static ContactPointDiscovery createDiscovery(ContactSource source) {
         if (source instanceof ContactSource.Listed listed) {
             return ContactPointDiscovery.fixed(listed.contacts());

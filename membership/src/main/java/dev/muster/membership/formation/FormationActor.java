@@ -42,22 +42,23 @@ import org.apache.pekko.cluster.ClusterEvent.MemberLeft;
 import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
 import org.jspecify.annotations.Nullable;
 
-/** Drives {@link FormationProtocol}: asks for contact points, passes on what SWIM and Pekko say, carries its outputs out. */
+/**
+ * Runs the {@link FormationProtocol} state machine. This actor looks up contact points, passes the results to the state
+ * machine along with SWIM updates and Pekko's cluster events, and executes the outputs.
+ */
 final class FormationActor extends AbstractBehavior<FormationActor.Command> implements FormationOutput.Handler {
     private static final int LOOKUP_OVERDUE_INTERVALS = 3;
     private static final Duration LEASE_CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final Duration STATUS_LOG_DELAY = Duration.ofSeconds(5);
 
-    /** What the actor is told. */
     sealed interface Command {}
 
-    /** A frame that arrived, not yet looked at. */
+    /** A frame from another node that has not been validated or decoded yet. */
     record FrameReceived(ControlFrame frame) implements Command {}
 
-    /** An event of Pekko's cluster. */
     record ClusterEventReceived(ClusterDomainEvent event) implements Command {}
 
-    /** What SWIM holds of a node has changed. */
+    /** SWIM's status or metadata for a node has changed. */
     record PeerUpdated(MemberState update) implements Command {}
 
     private record LookupSucceeded(ContactPointDiscovery.LookupResult result) implements Command {}
@@ -72,6 +73,11 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     private record AdmissionDenied(String reason) implements Command {}
 
+    /**
+     * The timer keys, which are also the timer messages. {@code TICK} drives the state machine, {@code LEASE} polls the
+     * node lease, {@code ASK} starts the next lookup, {@code OVERDUE} reports a slow lookup, and {@code TELL} logs the
+     * status text.
+     */
     private enum Timer implements Command {
         TICK,
         LEASE,
@@ -81,14 +87,14 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     }
 
     /**
-     * What the actor works with.
+     * The collaborators of the actor.
      *
-     * @param protocol the machine, from now on the actor's own
-     * @param discovery asked on {@code blockingExecutor}, one question at a time
-     * @param search which contact points are looked for, from now on the actor's own
-     * @param admission completes once this node may join those nodes; never, if it must not
-     * @param status where others read how it goes
-     * @param recordClient what the store keeps of the cluster; null where none does
+     * @param protocol the state machine, which only the actor may use from now on
+     * @param discovery the source of contact points; one lookup at a time runs on the blocking executor
+     * @param search the addresses at which SWIM searches for nodes; only the actor may use it from now on
+     * @param admission returns a stage that completes normally only if this node may join through the given nodes
+     * @param status where the actor publishes its progress to other threads
+     * @param recordClient access to the cluster record in the store, or null if no record is kept
      */
     record Dependencies(
             NodeId self,
@@ -127,7 +133,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         execute(protocol.tick(nowNanos()));
     }
 
-    /** An actor that runs {@code dependencies}; it is to be told the cluster's events and SWIM's facts. */
+    /** Creates the behavior. The caller must forward Pekko's cluster events and SWIM's updates to it. */
     static Behavior<Command> create(Dependencies dependencies) {
         return Behaviors.setup(
                 context -> Behaviors.withTimers(timers -> new FormationActor(context, timers, dependencies)));
@@ -165,13 +171,16 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                 .build();
     }
 
-    /** Whoever waits for the cluster is told, whyever this ends; after an orderly end nobody does. */
+    /**
+     * Completes the {@code dissolved} stage however the actor stops, so that a caller waiting for the cluster does not
+     * hang. After a graceful shutdown, no caller is waiting.
+     */
     private Behavior<Command> onPostStop() {
         dependencies.status().markDissolved("stopped looking for a cluster; see the log for the cause");
         return this;
     }
 
-    // ---- contact points
+    // Contact point discovery
 
     private Behavior<Command> startLookup() {
         timers.startSingleTimer(
@@ -200,14 +209,20 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                 nowNanos(), search.resolveToKnownAddresses(result.contacts(), peers.keySet())));
     }
 
-    /** The question has ended, with or without an answer; what was known before stays. */
+    /**
+     * Schedules the next lookup and reports any problem with this one. After a failed lookup, the previous contact
+     * points stay in effect.
+     */
     private Behavior<Command> finishLookup(String problem) {
         timers.cancel(Timer.OVERDUE);
         timers.startSingleTimer(Timer.ASK, dependencies.settings().discoveryInterval());
         return reportDiscoveryProblem(problem);
     }
 
-    /** Logs what is wrong once, until it changes. */
+    /**
+     * Publishes and logs a discovery problem, unless it is the same as the last one. An empty string means that there
+     * is no problem.
+     */
     private Behavior<Command> reportDiscoveryProblem(String problem) {
         if (!problem.equals(dependencies.status().discoveryProblem())) {
             dependencies.status().setDiscoveryProblem(problem);
@@ -220,7 +235,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         return this;
     }
 
-    // ---- what others say
+    // Inputs from other nodes, SWIM and Pekko
 
     private Behavior<Command> onFrame(ControlFrame frame) {
         dependencies
@@ -266,7 +281,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                 protocol.onMembersChanged(nowNanos(), members.contains(dependencies.self()) ? members : Set.of()));
     }
 
-    // ---- carrying out
+    // Outputs of the state machine
 
     private Behavior<Command> execute(List<FormationOutput> outputs) {
         outputs.forEach(output -> output.dispatchTo(this));
@@ -300,7 +315,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                                 : new AdmissionDenied(describeFailure(failure)));
     }
 
-    /** This calls the user's function: if it throws, this admission is refused and nothing else ends. */
+    /** Calls the user's admission function. If it throws, only this admission is denied and the actor keeps running. */
     private CompletionStage<?> requestAdmission(FormationOutput.Join output) {
         try {
             return dependencies.admission().apply(output.members());
@@ -360,14 +375,17 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         }
     }
 
-    /** A start goes through many waits that nobody notices; what is logged has lasted. */
+    /**
+     * Logs a status text that has not changed for {@link #STATUS_LOG_DELAY}. A normal start passes through many brief
+     * waits that are not worth logging.
+     */
     private Behavior<Command> logStatus() {
         OneLineLogger.of(getContext())
                 .info("This node {}", dependencies.status().statusText());
         return this;
     }
 
-    // ---- the record in the store
+    // The cluster record in the store
 
     @Override
     public void readRecord(FormationOutput.ReadRecord output) {

@@ -11,7 +11,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** One attempt of a candidate: whom it asked, who has voted, who refused. */
+/**
+ * The state of one attempt to form a cluster: the nodes that were asked for a vote, and their votes and rejections so
+ * far.
+ */
 final class FormationAttempt {
     private final long id;
     private final int ordinal;
@@ -20,7 +23,7 @@ final class FormationAttempt {
     private final NavigableMap<NodeId, FormationMessage.Maturity> votes = new TreeMap<>();
     private final NavigableMap<NodeId, FormationMessage.Rejection> rejections = new TreeMap<>();
 
-    /** Begins now; {@code askedNodes} are the others. */
+    /** Creates an attempt. {@code askedNodes} does not include the candidate itself. */
     FormationAttempt(long id, int ordinal, long startNanos, SortedSet<NodeId> askedNodes) {
         this.id = id;
         this.ordinal = ordinal;
@@ -36,12 +39,12 @@ final class FormationAttempt {
         return ordinal;
     }
 
-    /** Before the first question was sent. */
+    /** Returns the start time of the attempt, which is before the first vote request was sent. */
     long startNanos() {
         return startNanos;
     }
 
-    /** Takes the vote of a node that was asked; a mature vote replaces a young one. */
+    /** Records a vote, unless the sender was not asked. A mature vote replaces a young vote from the same node. */
     void recordVote(NodeId from, FormationMessage.Maturity maturity) {
         if (askedNodes.contains(from) && votes.get(from) != FormationMessage.Maturity.MATURE) {
             votes.put(from, maturity);
@@ -49,43 +52,45 @@ final class FormationAttempt {
         }
     }
 
-    /** Takes the refusal of a node that was asked and has not voted. */
+    /** Records a rejection, unless the sender was not asked or has already voted. */
     void recordRejection(NodeId from, FormationMessage.Rejection rejection) {
         if (askedNodes.contains(from) && !votes.containsKey(from)) {
             rejections.put(from, rejection);
         }
     }
 
-    /** Who has voted, this node not included. */
+    /** Returns a copy of the set of nodes that have voted, excluding the candidate. */
     SortedSet<NodeId> voters() {
         return new TreeSet<>(votes.navigableKeySet());
     }
 
-    /** How many mature votes there are, this node's not included. */
+    /** Returns the number of mature votes, excluding the candidate's own. */
     int countMatureVotes() {
         return Collections.frequency(votes.values(), FormationMessage.Maturity.MATURE);
     }
 
-    /** Who was asked and has not answered. */
+    /** Returns the nodes that were asked and have not replied. */
     List<NodeId> pendingNodes() {
         List<NodeId> pending = new ArrayList<>(askedNodes);
         pending.removeIf(node -> votes.containsKey(node) || rejections.containsKey(node));
         return pending;
     }
 
-    /** Everybody who may hold a vote: who has voted or has not answered. */
+    /**
+     * Returns the nodes that may be bound by a vote for this attempt: those that voted and those that have not replied.
+     */
     List<NodeId> possibleVoters() {
         List<NodeId> nodes = new ArrayList<>(askedNodes);
         nodes.removeIf(rejections::containsKey);
         return nodes;
     }
 
-    /** Whether so many have refused that fewer than {@code requiredVotes} votes are possible, this node not included. */
+    /** Returns whether the rejections leave fewer than {@code requiredVotes} possible votes from other nodes. */
     boolean isQuorumImpossible(int requiredVotes) {
         return askedNodes.size() - rejections.size() < requiredVotes;
     }
 
-    /** What came of it, for people. */
+    /** Returns a human-readable explanation of why the attempt did not reach a quorum. */
     String describeFailure() {
         List<String> parts = new ArrayList<>();
         rejections.forEach((node, rejection) ->
@@ -112,12 +117,12 @@ final class FormationAttempt {
         };
     }
 
-    /** The addresses, separated by commas. */
+    /** Returns the addresses of the nodes, separated by commas. */
     static String formatAddresses(List<NodeId> nodes) {
         return String.join(", ", nodes.stream().map(NodeId::address).toList());
     }
 
-    /** The contact points, separated by commas. */
+    /** Returns the contact points, separated by commas. */
     static String formatContacts(Collection<ContactPoint> contacts) {
         return String.join(", ", contacts.stream().map(ContactPoint::toString).toList());
     }

@@ -8,11 +8,14 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A node that asks for votes: it makes one attempt after the other until one succeeds, and then follows it up. */
+/**
+ * The candidate role of the formation protocol. It requests votes in successive attempts, with a backoff between them,
+ * until one attempt succeeds. It then keeps that attempt in order to send invitations and confirmations to the voters.
+ */
 final class FormationCandidate {
     private static final int MAX_BACKOFF_RANK = 8;
 
-    /** How an attempt stands. */
+    /** The status of the current attempt. */
     enum AttemptStatus {
         PENDING,
         HAS_QUORUM,
@@ -51,12 +54,15 @@ final class FormationCandidate {
         this.nextSendNanos = startTime.startNanos();
     }
 
-    /** Whether the last failure is long enough ago. */
+    /** Returns whether the backoff after the last failed attempt has elapsed. */
     boolean isBackoffOver(long nowNanos) {
         return nowNanos - backoffEndNanos >= 0;
     }
 
-    /** Begins an attempt: asks every live contact point. The attempt starts before the first question is sent. */
+    /**
+     * Starts an attempt that will request a vote from every other live contact point. The start time is taken before
+     * the first request is sent, so the candidate's deadlines begin before those of its voters.
+     */
     void startAttempt(long nowNanos, FormationView view) {
         SortedSet<NodeId> asked = new TreeSet<>(view.liveContacts());
         asked.remove(startTime.self());
@@ -66,7 +72,11 @@ final class FormationCandidate {
         nextSendNanos = nowNanos;
     }
 
-    /** Counts the answers, ends the attempt if it is too late or cannot succeed, and asks silent nodes again. */
+    /**
+     * Evaluates the replies so far and returns the status of the attempt. The attempt fails if it has timed out or can
+     * no longer reach a quorum. While it is pending, the vote request is periodically sent to nodes that have not
+     * replied.
+     */
     AttemptStatus advanceAttempt(
             long nowNanos,
             FormationView view,
@@ -94,9 +104,11 @@ final class FormationCandidate {
     }
 
     /**
-     * There are enough votes. Where a store keeps a record, the record has to name the new cluster, too. A write
-     * without an answer may still have been made, so what counts is that the record shows the id of this attempt,
-     * which no other has, while the initial nodes still have time to join.
+     * Completes an attempt that has reached a quorum. If a store keeps a cluster record, the new cluster must first be
+     * written to that record.
+     *
+     * <p>A write that got no reply may still have been applied. The attempt therefore succeeds when the record contains
+     * its unique id, however the write ended, provided that the initial nodes still have time to join.
      */
     private AttemptStatus claimClusterRecord(
             long nowNanos, FormationAttempt current, FormationView view, List<FormationOutput> outputs) {
@@ -131,7 +143,10 @@ final class FormationCandidate {
         return AttemptStatus.FAILED;
     }
 
-    /** Takes a vote, or hands it back if it is for an attempt that is over. */
+    /**
+     * Records a vote if the attempt has not timed out. A vote for any attempt other than the current one is released
+     * immediately.
+     */
     void onVote(long nowNanos, NodeId from, FormationMessage.Vote vote, List<FormationOutput> outputs) {
         FormationAttempt current = attempt;
         if (current == null || current.id() != vote.attemptId()) {
@@ -141,14 +156,13 @@ final class FormationCandidate {
         }
     }
 
-    /** Takes a refusal. */
     void onRejection(NodeId from, FormationMessage.Rejection rejection) {
         if (attempt != null && attempt.id() == rejection.attemptId()) {
             attempt.recordRejection(from, rejection);
         }
     }
 
-    /** Ends an attempt that has formed nothing, and says so to whoever may have voted. */
+    /** Ends an attempt that formed no cluster, and sends a release to every node that may have voted for it. */
     void releaseVotes(List<FormationOutput> outputs) {
         FormationMessage release = new FormationMessage.Release(currentAttempt().id());
         currentAttempt().possibleVoters().forEach(node -> outputs.add(new FormationOutput.Send(node, release)));
@@ -156,7 +170,7 @@ final class FormationCandidate {
         hasQuorum = false;
     }
 
-    /** Says {@code message} to everyone who has voted, unless it was said a moment ago. */
+    /** Sends {@code message} to all voters of the current attempt, at most once per resend interval. */
     void sendToVotersIfDue(long nowNanos, FormationMessage message, List<FormationOutput> outputs) {
         if (nowNanos - nextSendNanos >= 0) {
             nextSendNanos = nowNanos + resendIntervalNanos;
@@ -164,7 +178,10 @@ final class FormationCandidate {
         }
     }
 
-    /** The founder tells those it invited, for as long as one of them may not know it. */
+    /**
+     * Periodically sends the founder's confirmation to the invited nodes for as long as one of them may still need it,
+     * which is the lifetime of a vote. Then it discards the attempt.
+     */
     void resendConfirmation(long nowNanos, long clusterId, long confirmWithinNanos, List<FormationOutput> outputs) {
         if (attempt != null && nowNanos - attempt.startNanos() - 2 * confirmWithinNanos < 0) {
             sendToVotersIfDue(nowNanos, new FormationMessage.Confirm(clusterId), outputs);
@@ -173,22 +190,20 @@ final class FormationCandidate {
         }
     }
 
-    /** Says the next thing at once. */
+    /** Makes the next message to the voters due immediately. */
     void resetResendTimer(long nowNanos) {
         nextSendNanos = nowNanos;
     }
 
-    /** Forgets the attempt without a word. */
+    /** Discards the attempt without releasing its votes. */
     void discardAttempt() {
         attempt = null;
     }
 
-    /** Whether there is an attempt. */
     boolean hasAttempt() {
         return attempt != null;
     }
 
-    /** The attempt. */
     FormationAttempt currentAttempt() {
         if (attempt == null) {
             throw new AssertionError("there is no formation attempt in progress");
@@ -196,12 +211,12 @@ final class FormationCandidate {
         return attempt;
     }
 
-    /** Why the last attempt failed, for people; empty before the first. */
+    /** Returns the human-readable reason why the last attempt failed, or an empty string if none has failed. */
     String lastFailure() {
         return lastFailure;
     }
 
-    /** The time between two questions to one node. */
+    /** Returns the time between two transmissions of a message to the same node. */
     long resendIntervalNanos() {
         return resendIntervalNanos;
     }

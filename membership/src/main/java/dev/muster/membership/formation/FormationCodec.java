@@ -10,12 +10,13 @@ import dev.muster.membership.wire.Pure;
 import java.util.List;
 
 /**
- * {@link Packet}s as bytes: version, cluster name, sender, kind, attempt, then the fields of the kind. Bytes behind them are fields of a later
- * version and skipped. No frame is longer than {@link #MAX_BYTES}.
+ * Encodes and decodes formation {@link Packet}s. A frame contains the version, the cluster name, the sender, the
+ * message kind and the attempt id, followed by the fields of that kind. Trailing bytes are fields of a later version
+ * and are skipped. No frame is longer than {@link #MAX_BYTES}.
  */
 @Pure
 public final class FormationCodec {
-    /** The longest frame: a refusal with the longest names. */
+    /** The maximum frame size, which fits a rejection with the longest possible names. */
     public static final int MAX_BYTES = 1_024;
 
     private static final int VERSION = 1;
@@ -25,7 +26,7 @@ public final class FormationCodec {
     private static final int RELEASE = 4;
     private static final int INVITE = 5;
     private static final int CONFIRM = 6;
-    /** In the order of their codes. */
+    /** The rejection reasons in the order of their wire codes, which start at 1. */
     private static final List<RejectionReason> REJECTION_REASONS = List.of(
             RejectionReason.ALREADY_VOTED,
             RejectionReason.CLUSTER_EXISTS,
@@ -35,15 +36,14 @@ public final class FormationCodec {
     private final ClusterFrames frames;
 
     /**
-     * A codec for the nodes of one cluster.
+     * Creates a codec for the nodes of one cluster.
      *
-     * @param clusterName 1 to 255 bytes of UTF-8: nodes of another name do not hear these
+     * @param clusterName 1 to 255 bytes of UTF-8; nodes with a different cluster name ignore these frames
      */
     public FormationCodec(String clusterName) {
         this.frames = new ClusterFrames(clusterName);
     }
 
-    /** The frame of {@code packet}. */
     public byte[] encode(Packet packet) {
         FormationMessage message = packet.message();
         FrameWriter frame = frames.newWriter(VERSION);
@@ -70,15 +70,16 @@ public final class FormationCodec {
         return frame.toBytes();
     }
 
-    /** Whether {@code bytes} begin as those of a node of this cluster; says nothing about the rest. */
+    /** Returns whether the frame header carries this cluster's name. The rest of the frame is not validated. */
     public boolean isFromSameCluster(byte[] bytes) {
         return frames.isFromSameCluster(bytes);
     }
 
     /**
-     * The packet in {@code bytes}.
+     * Decodes a frame.
      *
-     * @throws MalformedFrameException if they are none, of another cluster, or of a kind that this version does not know
+     * @throws MalformedFrameException if the frame is invalid, comes from another cluster, or has a message kind that
+     *     this version does not support
      */
     public Packet decode(byte[] bytes) {
         if (bytes.length > MAX_BYTES) {
@@ -126,11 +127,6 @@ public final class FormationCodec {
         return value;
     }
 
-    /**
-     * A message with its sender.
-     *
-     * @param from who sent it
-     * @param message what it says
-     */
+    /** A formation message together with its sender. */
     public record Packet(NodeId from, FormationMessage message) {}
 }

@@ -26,18 +26,18 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.jspecify.annotations.Nullable;
 
-/** Puts the parts of formation together. */
+/** Wires up the components of cluster formation and starts the {@link FormationActor}. */
 public final class FormationLauncher {
     private static final String ACTOR_NAME = "muster-formation";
 
     private FormationLauncher() {}
 
     /**
-     * Starts formation in {@code system}.
+     * Starts formation in {@code system} and returns the status through which its progress can be observed.
      *
-     * @param admission completes once this node may join those nodes
-     * @param witness the store that all nodes share; null if they share none
-     * @throws IllegalStateException if SWIM does not run there
+     * @param admission returns a stage that completes once this node may join through the given nodes
+     * @param witness the store that all nodes share, or null if there is none
+     * @throws IllegalStateException if the system does not use the SWIM failure detector
      */
     public static FormationStatus start(
             ExtendedActorSystem system,
@@ -82,7 +82,8 @@ public final class FormationLauncher {
     }
 
     /**
-     * How long a member that has lost touch with the others may act; null where leases are not counted by the record.
+     * Returns how long a member may keep acting after it loses contact with the others, or null if the lease quorum is
+     * not based on the cluster record.
      */
     private static @Nullable Duration maxLeaseDuration(ExtendedActorSystem system) {
         if (!DowningExtension.get(system).isLeaseRequired()) {

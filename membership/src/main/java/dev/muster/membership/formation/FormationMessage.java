@@ -3,21 +3,21 @@ package dev.muster.membership.formation;
 import dev.muster.membership.NodeId;
 
 /**
- * What nodes say to each other to form a cluster. All carry the attempt they are about: a random number that becomes the
- * id of the cluster if the attempt succeeds.
+ * The messages that nodes exchange to form a cluster. Each one carries the id of the attempt it belongs to, a partly
+ * random number that becomes the cluster id if the attempt succeeds.
  */
 public sealed interface FormationMessage {
-    /** The attempt, never 0. */
+    /** Returns the id of the attempt, which is never 0. */
     long attemptId();
 
     /**
-     * A candidate asks for a vote.
+     * A candidate's request for a vote.
      *
-     * @param ordinal which attempt of this candidate it is, 1 and up: a late question of an earlier attempt is known by it
-     * @param initialNodes how many votes the candidate requires; nodes that require another number do not vote
+     * @param ordinal the sequence number of this attempt at the candidate, starting at 1; voters use it to recognize a
+     *     delayed request from an earlier attempt
+     * @param initialNodes the candidate's {@code initialNodes} setting; nodes with a different value reject the request
      */
     record VoteRequest(long attemptId, int ordinal, int initialNodes) implements FormationMessage {
-        /** Checks every value. */
         public VoteRequest {
             requireValidAttemptId(attemptId);
             if (ordinal < 1) {
@@ -28,69 +28,75 @@ public sealed interface FormationMessage {
     }
 
     /**
-     * The sender votes for the candidate.
+     * A vote for the candidate.
      *
-     * @param maturity whether this vote counts by itself
+     * @param maturity the maturity of the voter, which determines whether the vote counts toward a quorum
      */
     record Vote(long attemptId, Maturity maturity) implements FormationMessage {
-        /** Checks the attempt. */
         public Vote {
             requireValidAttemptId(attemptId);
         }
     }
 
-    /** Whether an earlier run of a node could still be bound by a vote. */
+    /**
+     * Whether a node has been running long enough that any vote cast at its address before a restart no longer matters.
+     */
     enum Maturity {
-        /** It could: the vote counts only where every contact point votes. */
+        /**
+         * The node started recently and may have voted before a restart. Its vote counts only if every contact point of
+         * a fixed list votes.
+         */
         YOUNG,
-        /** It could not. */
+        /** No vote from before a restart can still matter, so the node's vote always counts. */
         MATURE
     }
 
     /**
-     * The sender does not vote.
+     * The rejection of a vote request.
      *
-     * @param reason why
-     * @param relatedNode for whom it has voted, or which member of a cluster it knows; the sender itself where neither applies
+     * @param reason why the sender does not vote
+     * @param relatedNode the candidate that the sender has voted for, or a cluster member that it sees; the sender
+     *     itself if neither applies
      */
     record Rejection(long attemptId, RejectionReason reason, NodeId relatedNode) implements FormationMessage {
-        /** Checks the attempt. */
         public Rejection {
             requireValidAttemptId(attemptId);
         }
     }
 
-    /** Why a node does not vote. */
+    /** The reason why a node rejects a vote request. */
     enum RejectionReason {
-        /** It has voted for another candidate. */
+        /** The node has voted for another candidate or is a candidate itself. */
         ALREADY_VOTED,
-        /** It is a member of a cluster, or knows one. */
+        /** The node belongs to a cluster or sees a member of one. */
         CLUSTER_EXISTS,
-        /** It was a member of a cluster. */
+        /** The node has left a cluster and cannot vote until it is restarted. */
         FORMER_MEMBER,
-        /** It requires another number of initial nodes. */
+        /** The node has a different {@code initialNodes} setting. */
         INITIAL_NODES_MISMATCH
     }
 
-    /** The candidate needs the vote no more; it has formed no cluster in this attempt and will not. */
+    /** Releases a voter from its vote. The candidate has not formed a cluster in this attempt and never will. */
     record Release(long attemptId) implements FormationMessage {
-        /** Checks the attempt. */
         public Release {
             requireValidAttemptId(attemptId);
         }
     }
 
-    /** The candidate has formed the cluster {@code attemptId} with the help of this vote: join it now. */
+    /**
+     * Invites a voter to join the still unconfirmed cluster that the candidate has formed. The cluster id is the
+     * attempt id.
+     */
     record Invite(long attemptId) implements FormationMessage {
-        /** Checks the attempt. */
         public Invite {
             requireValidAttemptId(attemptId);
         }
     }
 
-    /** The cluster {@code attemptId} has its initial nodes and will not be dissolved. */
+    /**
+     * Notifies a voter that the new cluster has reached the required number of members and has passed its probation.
+     */
     record Confirm(long attemptId) implements FormationMessage {
-        /** Checks the attempt. */
         public Confirm {
             requireValidAttemptId(attemptId);
         }

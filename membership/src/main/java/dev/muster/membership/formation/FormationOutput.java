@@ -4,12 +4,12 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import java.util.List;
 
-/** What {@link FormationProtocol} asks of its shell. */
+/** An action that {@link FormationProtocol} returns for its caller to execute. */
 public sealed interface FormationOutput {
-    /** Calls the method of {@code handler} that is for this kind. */
+    /** Calls the method of {@code handler} that corresponds to this type of output. */
     void dispatchTo(Handler handler);
 
-    /** Send {@code message} to {@code to}; it may be lost. */
+    /** Sends a message to another node. Delivery is not guaranteed. */
     record Send(NodeId to, FormationMessage message) implements FormationOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -17,7 +17,7 @@ public sealed interface FormationOutput {
         }
     }
 
-    /** Become the first member of a new cluster. */
+    /** Forms a new cluster with this node as its first member. */
     record Form(long clusterId) implements FormationOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -25,9 +25,8 @@ public sealed interface FormationOutput {
         }
     }
 
-    /** Join the cluster of {@code members}, one to eight nodes, through any of them; an earlier request is replaced. */
+    /** Joins a cluster through any of the given one to eight members. This replaces any earlier join request. */
     record Join(long clusterId, List<NodeId> members) implements FormationOutput {
-        /** Copies the members. */
         public Join {
             members = List.copyOf(members);
         }
@@ -38,7 +37,7 @@ public sealed interface FormationOutput {
         }
     }
 
-    /** Tell the group what this node is, from now on. */
+    /** Advertises this node's new state to its peers through the failure detector's gossip. */
     record Advertise(AdvertisedState advertisedState) implements FormationOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -46,7 +45,7 @@ public sealed interface FormationOutput {
         }
     }
 
-    /** Stop acting as a member at once and leave for good; {@code reason} is for people. This run is over. */
+    /** Makes this node stop acting as a member immediately and leave permanently. The reason is meant for operators. */
     record Dissolve(String reason) implements FormationOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -54,7 +53,7 @@ public sealed interface FormationOutput {
         }
     }
 
-    /** What this node waits for or is warned of, for people; comes only when it changes, and is empty when all is well. */
+    /** Reports a change of the status text for operators. The text is empty if there is nothing to report. */
     record ReportStatus(String text) implements FormationOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -62,7 +61,7 @@ public sealed interface FormationOutput {
         }
     }
 
-    /** Ask the store which cluster is the present one. */
+    /** Reads the cluster record from the store. */
     record ReadRecord() implements FormationOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -70,7 +69,7 @@ public sealed interface FormationOutput {
         }
     }
 
-    /** Have the store name another. */
+    /** Replaces the cluster record in the store by compare-and-set. */
     record WriteRecord(ClusterRecord next) implements FormationOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -78,7 +77,9 @@ public sealed interface FormationOutput {
         }
     }
 
-    /** One method per kind of output, so a shell that forgets one does not compile. */
+    /**
+     * Executes outputs. There is one method per type of output, so an implementation that misses one does not compile.
+     */
     interface Handler {
         void send(Send output);
 

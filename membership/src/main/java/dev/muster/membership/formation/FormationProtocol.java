@@ -18,20 +18,27 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which cluster a node joins, and whether it forms one. Not thread safe: an actor owns it.
+ * The state machine that decides which cluster a node joins, or whether it forms a new one. It is pure and not thread
+ * safe: {@link FormationActor} owns it, supplies the time and the inputs, and executes the returned outputs.
+ *
+ * <p>A node that sees a member of a confirmed cluster joins that cluster. Otherwise, once enough contact points are
+ * live, the one with the lowest address becomes a candidate and requests votes from the others. With a quorum it
+ * becomes the founder: it forms a cluster and invites its voters. That cluster is on probation. It is confirmed if it
+ * reaches the required number of members within {@code confirmWithin}, and dissolved otherwise.
  *
  * <pre>{@code
- *            enough contact points, lowest           quorum of votes             initial nodes in time
+ *            enough contact points, lowest           quorum of votes           enough members in time
  *   SEEKING -------------------------------> ATTEMPTING -----------------> FOUNDING -----------------> MEMBER
  *    |  ^ <---- no quorum: release, back off -----'                            '---- not in time ----> OUT
  *    |  |
- *    |  '---- invitation ran out, not joined ---- INVITED --- confirmed, joined ---------------------> MEMBER
+ *    |  '---- invitation expired, not joined ---- INVITED --- confirmed, joined ---------------------> MEMBER
  *    |--- voted, and invited by the founder ----^  '------- joined, but not confirmed in time -----> OUT
  *    '--- a member of a confirmed cluster is seen --> JOINING --- joined ----------------------------> MEMBER
  * }</pre>
  *
- * <p>Why two clusters cannot arise is argued in docs/internals/formation.md. In short: a founder needs the votes of a majority, a node
- * votes for one candidate at a time, and a cluster that is not confirmed is dissolved before any of its votes ends.
+ * <p>Two clusters cannot form because a founder needs the votes of a majority, a node votes for one candidate at a
+ * time, and an unconfirmed cluster is dissolved before any of its votes expires. The full argument is in
+ * docs/internals/formation.md.
  */
 @Pure
 public final class FormationProtocol {
@@ -57,10 +64,11 @@ public final class FormationProtocol {
     private boolean isLeaving;
 
     /**
-     * A node that has just started.
+     * Creates the state machine for a node that has just started.
      *
-     * @param maxLeaseDuration how long a member may act after it has lost touch with the others; null if no store keeps a record of the cluster
-     * @param random chance for attempt numbers and back-off
+     * @param maxLeaseDuration how long a member may keep acting after it loses contact with the others, or null if no
+     *     store keeps a cluster record
+     * @param random the source of randomness for attempt ids and backoff
      */
     public FormationProtocol(
             NodeStartTime startTime,
@@ -70,7 +78,7 @@ public final class FormationProtocol {
         this(startTime, settings, maxLeaseDuration, random, EnumSet.noneOf(FormationRule.class));
     }
 
-    /** With some rules switched off, for simulations. */
+    /** Creates the state machine with some rules disabled, for simulations. */
     public FormationProtocol(
             NodeStartTime startTime,
             FormationSettings settings,
@@ -96,44 +104,49 @@ public final class FormationProtocol {
         this.nextTickNanos = nowNanos;
     }
 
-    /** Time has passed. To be called at {@link #nextTickNanos} or later; earlier is harmless. */
+    /**
+     * Handles timeouts and retransmissions. Call it at or after {@link #nextTickNanos}; an earlier call is harmless.
+     */
     public List<FormationOutput> tick(long nowNanos) {
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** When to tick next; changes with every input. */
+    /** Returns the time at which {@link #tick} is next due. Every input may change it. */
     public long nextTickNanos() {
         return nextTickNanos;
     }
 
-    /** The source of contact points has given an answer, right or wrong. */
+    /** Handles the result of a contact point lookup, which may be stale, incomplete or wrong. */
     public List<FormationOutput> onContactsDiscovered(long nowNanos, SortedSet<ContactPoint> contacts) {
         view.updateContacts(nowNanos, contacts);
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** The live nodes of the failure detector's group are these, each with its newest standing. */
+    /** Replaces the set of peers that the failure detector considers live, each with its latest advertised state. */
     public List<FormationOutput> onPeersChanged(long nowNanos, SortedMap<NodeId, AdvertisedState> peers) {
         view.updatePeers(nowNanos, peers);
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** These are the members of the cluster that this node is a member of; nobody before it is one. */
+    /** Replaces the member list of this node's cluster. The list must be empty until this node is a member itself. */
     public List<FormationOutput> onMembersChanged(long nowNanos, Collection<NodeId> currentMembers) {
         members = new TreeSet<>(currentMembers);
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** Whether this node may act for its cluster now; matters once it is a member. */
+    /**
+     * Records whether this node currently holds a valid node lease. The status is advertised only while the node is a
+     * member.
+     */
     public List<FormationOutput> onLeaseStatus(long nowNanos, boolean hasLease) {
         stateReporter.setHasLease(hasLease);
         return advance(nowNanos, new ArrayList<>());
     }
 
     /**
-     * The store has answered a question or a write with the record that is present.
+     * Handles the cluster record that the store returned for a read or a write.
      *
-     * @param terminatedVoters the voters in it whose ports on this machine are closed
+     * @param terminatedVoters the nodes in the record that ran on this machine and whose ports are now closed
      */
     public List<FormationOutput> onRecordReceived(
             long nowNanos, ClusterRecord record, SortedSet<NodeId> terminatedVoters) {
@@ -141,18 +154,18 @@ public final class FormationProtocol {
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** The store has not answered; {@code reason} is for people. */
+    /** Handles a failed read or write of the cluster record. The reason is included in the status text. */
     public List<FormationOutput> onRecordFailure(long nowNanos, String reason) {
         recordedCluster.onRequestFailed(reason);
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** This node has begun to leave its cluster, as it was told to; {@link #onRemoved} follows. */
+    /** Records that this node has started to leave its cluster gracefully. A call to {@link #onRemoved} follows. */
     public void onLeaving() {
         isLeaving = true;
     }
 
-    /** This node is no member any more, or can become none: this run is over. */
+    /** Moves to the final stage because this node was removed from its cluster or can no longer join one. */
     public List<FormationOutput> onRemoved(long nowNanos) {
         List<FormationOutput> outputs = new ArrayList<>();
         if (stage != FormationStage.OUT) {
@@ -162,7 +175,7 @@ public final class FormationProtocol {
         return advance(nowNanos, outputs);
     }
 
-    /** A message has arrived, perhaps late or twice. */
+    /** Handles a message from another node. Messages may arrive late or more than once. */
     public List<FormationOutput> receive(long nowNanos, NodeId from, FormationMessage message) {
         List<FormationOutput> outputs = new ArrayList<>();
         if (from.equals(self)) {
@@ -187,12 +200,15 @@ public final class FormationProtocol {
         return advance(nowNanos, outputs);
     }
 
-    /** What this node is. */
+    /** Returns the state that this node currently advertises to its peers. */
     public AdvertisedState advertisedState() {
         return stateReporter.advertisedState();
     }
 
-    /** What this node waits for or warns of, for people; empty when all is well. */
+    /**
+     * Returns a human-readable description of what this node is waiting for, or a warning. It is empty if there is
+     * nothing to report.
+     */
     public String statusText() {
         return stateReporter.statusText();
     }
@@ -223,6 +239,10 @@ public final class FormationProtocol {
         stage = !members.isEmpty() ? FormationStage.MEMBER : FormationStage.JOINING;
     }
 
+    /**
+     * Applies the transitions and retransmissions that are due, reports state changes and schedules the next tick. Runs
+     * after each input.
+     */
     private List<FormationOutput> advance(long nowNanos, List<FormationOutput> outputs) {
         voter.expireVoteIfDue(nowNanos, stage);
         switch (stage) {
@@ -297,7 +317,10 @@ public final class FormationProtocol {
         }
     }
 
-    /** The cluster took this node, although it had turned to something else since it tried to join. */
+    /**
+     * Handles a cluster accepting this node, possibly through a join request that the node has since abandoned. The
+     * node stays only if the cluster it tried to join is confirmed.
+     */
     private void onBecameMember(List<FormationOutput> outputs) {
         if (target.isConfirmed()) {
             stage = FormationStage.MEMBER;
@@ -337,7 +360,10 @@ public final class FormationProtocol {
         }
     }
 
-    /** A node that forms alone would do so again, so it stays. */
+    /**
+     * Shuts this member down once an older cluster has been visible for {@code stableFor}. A node with
+     * {@code initialNodes} of 1 stays, because it would only form its own cluster again after a restart.
+     */
     private void checkForOlderCluster(long nowNanos, List<FormationOutput> outputs) {
         target = new TargetCluster(view.resolveClusterId(members, target.clusterId()), target.joinNodes(), true);
         olderClusterDetector.update(nowNanos, target.clusterId(), view, members);

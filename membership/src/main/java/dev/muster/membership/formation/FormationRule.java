@@ -1,23 +1,26 @@
 package dev.muster.membership.formation;
 
-/** The rules of {@link FormationProtocol}, each of which a simulation may switch off to see what it is for. */
+/** The rules of {@link FormationProtocol}. A simulation can disable each one to show that it is necessary. */
 public enum FormationRule {
-    /** A candidate needs votes before it forms a cluster. */
+    /** A candidate must collect votes before it forms a cluster. */
     VOTES,
-    /** A node votes for one candidate at a time. */
+    /** A node votes for only one candidate at a time. */
     ONE_VOTE,
-    /** A candidate needs as many votes and live contact points as there are initial nodes, however few it sees. */
+    /** A candidate needs {@code initialNodes} live contact points and votes, no matter how few nodes it sees. */
     QUORUM,
-    /** The view must be stable before an attempt. */
+    /** The live contact points must be unchanged for {@code stableFor} before an attempt starts. */
     STABLE_VIEW,
-    /** A run that may have voted in an earlier life does not count at first. */
+    /**
+     * The vote of a recently started node does not count toward a quorum, because the node may have voted before a
+     * restart.
+     */
     YOUNG_RUNS,
     /** A cluster that is not confirmed in time is dissolved. */
     PROBATION,
-    /** A run that was a member once neither votes nor forms. */
+    /** A node that has been a member never votes or forms a cluster again. */
     ONCE_A_MEMBER,
-    /** A cluster is formed only if the store does not name one that may live on. */
+    /** A cluster is formed only if the store has no record of a cluster that may still be running. */
     STORE,
-    /** Of two confirmed clusters that see each other the younger ends. */
+    /** When two confirmed clusters see each other, the members of the younger one shut down. */
     YOUNGER_ENDS
 }

@@ -3,20 +3,29 @@ package dev.muster.membership.formation;
 import java.time.Duration;
 
 /**
- * How careful nodes are before one of them forms a cluster. The same on every node.
+ * The source of contact points, the quorum and the timeouts for forming a cluster. Use the same settings on every node.
+ * Start from one of the presets {@link #local}, {@link #lan} and {@link #wan}; a Muster {@code Node} chooses between
+ * the first two with {@code muster.profile}.
  *
- * @param source where contact points come from. A list must be the same on every node in it: if all of it is there,
- *     nobody waits for votes of earlier runs to end
- * @param initialNodes how many nodes must vote before one forms a cluster, and join it before it is confirmed; 1 to
- *     1000. Two clusters cannot arise while this is more than half of the nodes that could vote. With 1, the lowest
- *     contact point forms by itself. Default for a list: more than half of it; for other sources there is none
- * @param stableFor how long the answer of the source and the live contact points among it must stay the same; not
- *     negative. Longer than gossip takes to reach the whole group. Default 1 s local, 3 s lan, 5 s wan
- * @param confirmWithin how long after the start of an attempt the cluster must have its initial nodes; else it is
- *     dissolved. At least four times {@code attemptTimeout}. Votes last twice as long, and a node that may have voted
- *     in an earlier run counts as young for one and a half times as long. Default 5 s local, 8 s lan, 20 s wan
- * @param attemptTimeout how long votes are gathered; several round trips. Default 1 s local, 2 s lan, 5 s wan
- * @param discoveryInterval how often the source is asked; positive. Default 1 s local, 2 s lan, 5 s wan
+ * @param source the source of contact points, set by {@code muster.seeds} or {@code muster.discovery}. A list must be
+ *     identical on every node that appears in it, because when all listed nodes are present they form a cluster without
+ *     waiting for votes from before a restart to expire
+ * @param initialNodes the number of nodes that must vote before a cluster is formed, and must join it before it is
+ *     confirmed; from 1 to 1000, set by {@code muster.initial-nodes}. Two clusters cannot form as long as this is more
+ *     than half of the nodes that can vote. With 1, the contact point with the lowest address forms a cluster by
+ *     itself. The default for a list is a majority of the list; other sources have no default
+ * @param stableFor how long the contact points, and the set of live nodes among them, must stay unchanged before a node
+ *     requests votes. It must not be negative, and should exceed the time that gossip takes to reach all nodes. The
+ *     presets use 1 s (local), 3 s (lan) and 5 s (wan)
+ * @param confirmWithin the time from the start of an attempt within which the new cluster must reach
+ *     {@code initialNodes} members, or else is dissolved; at least four times {@code attemptTimeout}. A vote lasts
+ *     twice this long. A node counts as young for 1.5 times this long after it starts, because it may have voted before
+ *     a restart. The presets use 5 s (local), 8 s (lan) and 20 s (wan)
+ * @param attemptTimeout how long a candidate collects votes. It must be positive, and should cover several round trips.
+ *     The presets use 1 s (local), 2 s (lan) and 5 s (wan)
+ * @param discoveryInterval the time between two lookups of the contact points; must be positive. The presets use 1 s
+ *     (local), 2 s (lan) and 5 s (wan), but a Muster {@code Node} uses {@code muster.discovery.interval}, which
+ *     defaults to 2 s
  */
 public record FormationSettings(
         ContactSource source,
@@ -25,10 +34,15 @@ public record FormationSettings(
         Duration confirmWithin,
         Duration attemptTimeout,
         Duration discoveryInterval) {
-    /** The most initial nodes. */
+    /** The maximum value of {@link #initialNodes()}. */
     public static final int MOST_INITIAL_NODES = 1_000;
 
-    /** Checks each value and that an attempt is short. */
+    /**
+     * Creates the settings.
+     *
+     * @throws IllegalArgumentException if a value is out of range, or if {@code confirmWithin} is less than four times
+     *     {@code attemptTimeout}
+     */
     public FormationSettings {
         requireValidInitialNodes(initialNodes);
         requirePositive("attemptTimeout", attemptTimeout);
@@ -42,22 +56,41 @@ public record FormationSettings(
         }
     }
 
-    /** For nodes on one machine. */
+    /**
+     * Returns the preset for nodes on one machine: {@code stableFor} is 1 s, {@code confirmWithin} is 5 s, and the
+     * attempt timeout and discovery interval are 1 s.
+     *
+     * @throws IllegalArgumentException if {@code initialNodes} is not between 1 and 1000
+     */
     public static FormationSettings local(ContactSource source, int initialNodes) {
         return withTimings(source, initialNodes, Duration.ofSeconds(1), Duration.ofSeconds(5), Duration.ofSeconds(1));
     }
 
-    /** For nodes on one local network. */
+    /**
+     * Returns the preset for nodes on one local network: {@code stableFor} is 3 s, {@code confirmWithin} is 8 s, and
+     * the attempt timeout and discovery interval are 2 s.
+     *
+     * @throws IllegalArgumentException if {@code initialNodes} is not between 1 and 1000
+     */
     public static FormationSettings lan(ContactSource source, int initialNodes) {
         return withTimings(source, initialNodes, Duration.ofSeconds(3), Duration.ofSeconds(8), Duration.ofSeconds(2));
     }
 
-    /** For nodes far apart. */
+    /**
+     * Returns the preset for nodes on a wide area network: {@code stableFor} is 5 s, {@code confirmWithin} is 20 s, and
+     * the attempt timeout and discovery interval are 5 s.
+     *
+     * @throws IllegalArgumentException if {@code initialNodes} is not between 1 and 1000
+     */
     public static FormationSettings wan(ContactSource source, int initialNodes) {
         return withTimings(source, initialNodes, Duration.ofSeconds(5), Duration.ofSeconds(20), Duration.ofSeconds(5));
     }
 
-    /** The same with another interval between questions to the source. */
+    /**
+     * Returns a copy of these settings with the given time between two lookups of the contact points.
+     *
+     * @throws IllegalArgumentException if {@code interval} is not positive
+     */
     public FormationSettings withDiscoveryInterval(Duration interval) {
         return new FormationSettings(source, initialNodes, stableFor, confirmWithin, attemptTimeout, interval);
     }
@@ -73,9 +106,10 @@ public record FormationSettings(
     }
 
     /**
-     * How many initial nodes a source calls for if nobody says: more than half of a list.
+     * Returns the default number of initial nodes for a fixed list of contact points, which is a majority of the list.
      *
-     * @throws IllegalArgumentException for another source, as nobody knows how many nodes it will name
+     * @throws IllegalArgumentException if the source is DNS or a file, because the number of nodes it will return is
+     *     unknown
      */
     public static int defaultInitialNodes(ContactSource source) {
         if (source instanceof ContactSource.Listed listed) {
@@ -86,12 +120,15 @@ public record FormationSettings(
                         + " that start together, was 0");
     }
 
-    /** How long a vote lasts, from when the candidate's question arrived. */
+    /** Returns how long a vote stays binding, measured from the arrival of the vote request. */
     Duration voteDuration() {
         return confirmWithin.multipliedBy(2);
     }
 
-    /** How long a run counts as young: longer than an unconfirmed cluster can last that an earlier run voted for. */
+    /**
+     * Returns how long a node counts as young after it starts. This outlasts any unconfirmed cluster that an earlier
+     * node at the same address may have voted for.
+     */
     Duration youngPeriod() {
         return confirmWithin.multipliedBy(3).dividedBy(2);
     }

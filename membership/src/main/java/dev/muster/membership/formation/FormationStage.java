@@ -1,19 +1,19 @@
 package dev.muster.membership.formation;
 
-/** Where a node is on its way into a cluster; drawn in {@link FormationProtocol}. */
+/** The states of the {@link FormationProtocol} state machine, whose documentation has a diagram of the transitions. */
 enum FormationStage {
-    /** Of no cluster; looks around. */
+    /** The node belongs to no cluster and is looking for one to join or form. */
     SEEKING,
-    /** Asks for votes. */
+    /** The node is a candidate and is collecting votes. */
     ATTEMPTING,
-    /** Has formed a cluster that is not confirmed. */
+    /** The node has formed a cluster that is not confirmed yet. */
     FOUNDING,
-    /** Joins, or is of, a cluster that is not confirmed, whose founder it voted for. */
+    /** The node is joining, or has joined, an unconfirmed cluster whose founder it voted for. */
     INVITED,
-    /** Joins a confirmed cluster. */
+    /** The node is joining a confirmed cluster. */
     JOINING,
-    /** Of a confirmed cluster. */
+    /** The node is a member of a confirmed cluster. */
     MEMBER,
-    /** Over. */
+    /** The node has left or abandoned its cluster. This stage is final. */
     OUT
 }

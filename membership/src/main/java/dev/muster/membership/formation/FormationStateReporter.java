@@ -4,7 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a node says of itself, when it changes: its standing to the group, and to people what it waits for ("this node ..."). */
+/**
+ * Derives the two things that a node reports about its formation progress, and emits an output when either changes: the
+ * {@link AdvertisedState} that is gossiped to other nodes, and a status text for operators. The status text continues a
+ * sentence that starts with "This node".
+ */
 final class FormationStateReporter {
     private final CandidacyPolicy candidacyPolicy;
     private final FormationView view;
@@ -71,7 +75,7 @@ final class FormationStateReporter {
         };
     }
 
-    /** Empty when all is well. */
+    /** Returns the status text for operators, or an empty string if there is nothing to report. */
     private String describeStatus(
             long nowNanos, FormationStage stage, FormationMessage.Maturity maturity, TargetCluster target) {
         String others = describeOtherClusters(target.clusterId());

@@ -7,9 +7,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
-/** How formation goes: written by {@link FormationActor} alone, read by anyone. Thread safe. */
+/** The observable progress of cluster formation. Only {@link FormationActor} writes it, and any thread may read it. */
 public final class FormationStatus {
-    /** Runs what others attach to the futures here, which may take its time. */
+    /** Runs the callbacks that callers attach to the stages, because those callbacks may block. */
     private final Executor callbackExecutor;
 
     private final CompletableFuture<Void> confirmed = new CompletableFuture<>();
@@ -18,7 +18,6 @@ public final class FormationStatus {
     private volatile String statusText = "";
     private volatile String discoveryProblem = "";
 
-    /** Nothing is known yet. */
     FormationStatus(Executor callbackExecutor) {
         this.callbackExecutor = callbackExecutor;
     }
@@ -45,27 +44,27 @@ public final class FormationStatus {
         dissolved.complete(reason);
     }
 
-    /** The newest answer of the source. */
+    /** Returns the contact points from the latest successful lookup. */
     public SortedSet<ContactPoint> contacts() {
         return contacts;
     }
 
-    /** Completes when this node is a member of a cluster that is not taken back. */
+    /** Returns a stage that completes when this node is a member of a confirmed cluster. */
     public CompletionStage<Void> confirmed() {
         return confirmed.thenRunAsync(() -> {}, callbackExecutor);
     }
 
-    /** What this node waits for; empty when nothing. */
+    /** Returns a human-readable description of what this node is waiting for, or an empty string. */
     public String statusText() {
         return statusText;
     }
 
-    /** What is wrong with the source of contact points; empty when nothing. */
+    /** Returns the current problem with the source of contact points, or an empty string if there is none. */
     public String discoveryProblem() {
         return discoveryProblem;
     }
 
-    /** Completes with the reason when this node gives its cluster up. */
+    /** Returns a stage that completes with the reason when this node abandons its cluster or formation stops. */
     public CompletionStage<String> dissolved() {
         return dissolved.thenApplyAsync(reason -> reason, callbackExecutor);
     }

@@ -10,7 +10,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** What a node sees: its contact points, the live nodes with what they are, and since when this is so. */
+/**
+ * A node's view of its surroundings during formation: the discovered contact points, the live peers with their
+ * advertised states, and how long the live contact points have been stable.
+ */
 final class FormationView {
     private static final int MAX_JOIN_NODES = 8;
 
@@ -26,7 +29,6 @@ final class FormationView {
         this.stableSinceNanos = nowNanos;
     }
 
-    /** The source has answered. */
     void updateContacts(long nowNanos, SortedSet<ContactPoint> newContacts) {
         if (!hasLookupResult || !contacts.equals(newContacts)) {
             contacts = new TreeSet<>(newContacts);
@@ -36,7 +38,7 @@ final class FormationView {
         updateLiveContacts(nowNanos);
     }
 
-    /** The group is now these nodes, without this one. */
+    /** Replaces the live peers with those that the failure detector reports, ignoring this node. */
     void updatePeers(long nowNanos, SortedMap<NodeId, AdvertisedState> newPeers) {
         peers = new TreeMap<>(newPeers);
         peers.remove(self);
@@ -59,44 +61,46 @@ final class FormationView {
         }
     }
 
-    /** Whether the source has answered at all. */
+    /** Returns whether at least one lookup of contact points has succeeded. */
     boolean hasLookupResult() {
         return hasLookupResult;
     }
 
-    /** Whether this node is among its contact points. */
+    /** Returns whether this node is one of its own contact points. */
     boolean isSelfContactPoint() {
         return contacts.contains(self.contactPoint());
     }
 
-    /** Whether this node is its only contact point. */
+    /** Returns whether this node is its own only contact point. */
     boolean isSelfOnlyContactPoint() {
         return contacts.size() == 1 && isSelfContactPoint();
     }
 
-    /** Since when the contact points and the live nodes among them have been the same. */
+    /** Returns the time of the last change to the contact points or to the live nodes among them. */
     long stableSinceNanos() {
         return stableSinceNanos;
     }
 
-    /** The contact points. */
     SortedSet<ContactPoint> contacts() {
         return contacts;
     }
 
-    /** The live nodes at contact points, this one included if it is one. */
+    /**
+     * Returns the live nodes at contact point addresses, including this node if it is a contact point. Nodes that have
+     * left a cluster are excluded.
+     */
     SortedSet<NodeId> liveContacts() {
         return liveContacts;
     }
 
-    /** Whether every contact point is one of {@code nodes}. */
+    /** Returns whether every contact point is the address of one of the given nodes. */
     boolean areAllContactsCoveredBy(SortedSet<NodeId> nodes) {
         SortedSet<ContactPoint> missing = new TreeSet<>(contacts);
         nodes.forEach(node -> missing.remove(node.contactPoint()));
         return missing.isEmpty();
     }
 
-    /** The live nodes at contact points that are of the given kind; this node has none here. */
+    /** Returns the live contact points, other than this node, that advertise the given kind of state. */
     List<NodeId> liveContactPeersOfKind(AdvertisedState.Kind kind) {
         List<NodeId> found = new ArrayList<>();
         for (NodeId node : liveContacts) {
@@ -108,7 +112,10 @@ final class FormationView {
         return found;
     }
 
-    /** Whether a run other than {@code node} is at its address: this one, or one that is seen. */
+    /**
+     * Returns whether the address of {@code node} is occupied by a node with a different uid, which may be this node or
+     * a live peer.
+     */
     boolean hasDifferentNodeAtAddressOf(NodeId node) {
         if (self.contactPoint().equals(node.contactPoint())) {
             return !self.equals(node);
@@ -119,19 +126,19 @@ final class FormationView {
         return !peersAtAddress.isEmpty() && !peersAtAddress.containsKey(node);
     }
 
-    /** Contact points where nobody is seen. */
+    /** Returns the contact points at which no live node is visible. */
     List<ContactPoint> missingContacts() {
         SortedSet<ContactPoint> missing = new TreeSet<>(contacts);
         liveContacts.forEach(node -> missing.remove(node.contactPoint()));
         return List.copyOf(missing);
     }
 
-    /** How many nodes are seen, contact points or not, without this one. */
+    /** Returns the number of live peers, whether or not they are contact points. */
     int peerCount() {
         return peers.size();
     }
 
-    /** How many members of each confirmed cluster are seen, by cluster. */
+    /** Returns the number of visible members of each confirmed cluster by cluster id, oldest cluster first. */
     SortedMap<Long, Integer> visibleMembersByCluster() {
         SortedMap<Long, Integer> counts = new TreeMap<>(Long::compareUnsigned);
         for (AdvertisedState advertisedState : peers.values()) {
@@ -142,14 +149,20 @@ final class FormationView {
         return counts;
     }
 
-    /** The confirmed cluster to join: the oldest of those that may act, or else of all; 0 if there is none. */
+    /**
+     * Returns the id of the confirmed cluster to join: the oldest active one, or the oldest of all if none is active.
+     * Returns 0 if no confirmed cluster is visible.
+     */
     long clusterToJoin() {
         long oldest = oldestActiveCluster(Collections.emptySortedSet());
         SortedMap<Long, Integer> all = visibleMembersByCluster();
         return oldest != 0 || all.isEmpty() ? oldest : all.firstKey();
     }
 
-    /** The oldest confirmed cluster of which somebody is seen, none of {@code ignoredNodes}, that may act; 0 if there is none. */
+    /**
+     * Returns the id of the oldest active cluster, or 0 if there is none. A confirmed cluster is active if a visible
+     * member outside {@code ignoredNodes} may hold a lease.
+     */
     long oldestActiveCluster(SortedSet<NodeId> ignoredNodes) {
         long oldest = 0;
         for (var peer : peers.entrySet()) {
@@ -165,14 +178,15 @@ final class FormationView {
         return oldest;
     }
 
-    /** Whether a member of the confirmed cluster is seen. */
+    /** Returns whether a peer advertises that it is a member of the given confirmed cluster. */
     boolean hasVisibleMemberOf(long clusterId) {
         return peers.values().stream().anyMatch(advertisedState -> advertisedState.isMemberOf(clusterId));
     }
 
     /**
-     * The cluster of {@code members}: {@code expectedClusterId}, unless none of those that are seen belongs to it. Another run,
-     * of another cluster, may listen by now where this node was to join.
+     * Returns the id of the cluster that {@code members} belong to. This is {@code expectedClusterId}, unless the
+     * visible members advertise only other ids. That can happen if a node of another cluster took over the address
+     * through which this node was joining.
      */
     long resolveClusterId(SortedSet<NodeId> members, long expectedClusterId) {
         SortedSet<Long> advertisedIds = new TreeSet<>(Long::compareUnsigned);
@@ -187,13 +201,13 @@ final class FormationView {
                 : advertisedIds.first();
     }
 
-    /** Whether {@code node} is seen as a member of a confirmed cluster. */
+    /** Returns whether {@code node} is a live peer that advertises membership in a confirmed cluster. */
     boolean isConfirmedMember(NodeId node) {
         AdvertisedState advertisedState = peers.get(node);
         return advertisedState != null && advertisedState.isMember();
     }
 
-    /** The lowest members of a confirmed cluster, at most eight. */
+    /** Returns up to eight visible members of a confirmed cluster, those with the lowest addresses. */
     List<NodeId> joinNodesOf(long clusterId) {
         List<NodeId> members = new ArrayList<>();
         peers.forEach((node, advertisedState) -> {
@@ -204,7 +218,7 @@ final class FormationView {
         return members;
     }
 
-    /** Any member of any confirmed cluster, or {@code fallback}. */
+    /** Returns a visible member of any confirmed cluster, or {@code fallback} if there is none. */
     NodeId anyMemberOrElse(NodeId fallback) {
         for (var peer : peers.entrySet()) {
             if (peer.getValue().isMember()) {

@@ -5,8 +5,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node that is asked for votes. It gives one at a time, and is bound by it until the candidate releases it or it
- * expires.
+ * The voter role of the formation protocol. A node grants one vote at a time, and is bound by it until the candidate
+ * releases it or it expires.
  */
 final class FormationVoter {
     private final NodeId self;
@@ -20,7 +20,10 @@ final class FormationVoter {
         this.disabledRules = disabledRules;
     }
 
-    /** The answer to a candidate; null if the question is too late to be answered. */
+    /**
+     * Returns the reply to a vote request, which is a vote or a rejection, or null if the request belongs to an
+     * outdated attempt. A repeated request gets the same vote without extending it.
+     */
     @Nullable
     FormationMessage onVoteRequest(
             long nowNanos,
@@ -40,7 +43,7 @@ final class FormationVoter {
             if (currentVote != null
                     && currentVote.candidate().equals(from)
                     && currentVote.ordinal() >= request.ordinal()) {
-                return null; // of an attempt that is over
+                return null; // a delayed request from an earlier attempt
             }
             vote = new GrantedVote(from, request.attemptId(), request.ordinal(), nowNanos);
         }
@@ -81,14 +84,14 @@ final class FormationVoter {
                         request.attemptId(), FormationMessage.RejectionReason.ALREADY_VOTED, currentVote.candidate());
     }
 
-    /** The candidate needs the vote no more. Whoever is invited stays bound. */
+    /** Clears the vote that the candidate has released. A node that has already accepted an invitation stays bound. */
     void onRelease(NodeId from, long attemptId, FormationStage stage) {
         if (stage != FormationStage.INVITED && hasVotedFor(from, attemptId)) {
             vote = null;
         }
     }
 
-    /** Ends a vote that has expired, unless this node is invited. */
+    /** Clears the vote if it has expired, unless this node has accepted an invitation. */
     void expireVoteIfDue(long nowNanos, FormationStage stage) {
         if (stage != FormationStage.INVITED
                 && vote != null
@@ -97,32 +100,30 @@ final class FormationVoter {
         }
     }
 
-    /** Ends the vote, as this node forms a cluster itself or is out. */
+    /** Clears the vote because this node has formed a cluster itself or has left one. */
     void clearVote() {
         vote = null;
     }
 
-    /** Whether the vote is for this attempt and its invitation would still count. */
+    /** Returns whether this node voted for the given attempt and the invitation deadline has not passed. */
     boolean canAcceptInvite(long nowNanos, NodeId candidate, long attemptId) {
         return hasVotedFor(candidate, attemptId) && nowNanos - invitationDeadlineNanos() < 0;
     }
 
-    /** Whether the vote is for this attempt. */
     boolean hasVotedFor(NodeId candidate, long attemptId) {
         return vote != null && vote.isFor(candidate, attemptId);
     }
 
-    /** Until when a cluster that this node has voted for must be confirmed. */
+    /** Returns the time by which the cluster that this node voted for must be confirmed. */
     long invitationDeadlineNanos() {
         return currentVote().grantedAtNanos() + settings.confirmWithin().toNanos();
     }
 
-    /** Whether there is a vote. */
     boolean hasVoted() {
         return vote != null;
     }
 
-    /** The vote. */
+    /** Returns the vote that currently binds this node, which must exist. */
     GrantedVote currentVote() {
         if (vote == null) {
             throw new AssertionError("there is no current vote on this node");
@@ -131,15 +132,14 @@ final class FormationVoter {
     }
 
     /**
-     * The vote that this node has given.
+     * A vote that this node has granted.
      *
-     * @param candidate the candidate
-     * @param attemptId its attempt
-     * @param ordinal which of its attempts that is
-     * @param grantedAtNanos when its question arrived first
+     * @param candidate the node that received the vote
+     * @param attemptId the id of the candidate's attempt
+     * @param ordinal the sequence number of that attempt at the candidate
+     * @param grantedAtNanos the time at which the first request of that attempt arrived
      */
     record GrantedVote(NodeId candidate, long attemptId, int ordinal, long grantedAtNanos) {
-        /** Whether this is about the attempt of that candidate. */
         boolean isFor(NodeId otherCandidate, long otherAttemptId) {
             return candidate.equals(otherCandidate) && attemptId == otherAttemptId;
         }

@@ -4,14 +4,18 @@ import com.typesafe.config.Config;
 import dev.muster.membership.lease.DowningConfig;
 import dev.muster.membership.swim.SwimConfig;
 
-/** Reads what failure detection and downing read once an actor system starts, so that a fault is found before. */
+/**
+ * Validates the failure detection and downing settings up front, so that errors are reported before an actor system
+ * starts.
+ */
 public final class MembershipConfigValidator {
     private MembershipConfigValidator() {}
 
     /**
-     * Checks the configuration of an actor system.
+     * Validates the configuration of an actor system.
      *
-     * @throws IllegalArgumentException if a value is missing, has the wrong type or is out of range; names the key
+     * @throws IllegalArgumentException if a value is missing, has the wrong type or is out of range; the message names
+     *     the key
      */
     public static void validate(Config config) {
         SwimConfig.fromConfig(config);

@@ -3,12 +3,18 @@ package dev.muster.membership.formation;
 import dev.muster.membership.NodeId;
 import java.util.SortedSet;
 
-/** The older cluster that a member sees beside its own, and since when without a break. */
+/**
+ * Detects whether a member can see a second cluster that is older than its own, and tracks how long that cluster has
+ * been continuously visible.
+ */
 final class OlderClusterDetector {
     private long clusterId;
     private long visibleSinceNanos;
 
-    /** Looks again; {@code ownClusterId} is the cluster of this node, and {@code members} are of it, whatever they say. */
+    /**
+     * Checks the view for an older cluster with a member that may hold a lease. The nodes in {@code members} belong to
+     * this node's cluster and are ignored, whichever cluster id they advertise.
+     */
     void update(long nowNanos, long ownClusterId, FormationView view, SortedSet<NodeId> members) {
         long oldest = view.oldestActiveCluster(members);
         long olderClusterId = oldest != 0 && ClusterIds.isOlder(oldest, ownClusterId) ? oldest : 0;
@@ -18,17 +24,16 @@ final class OlderClusterDetector {
         }
     }
 
-    /** Whether there is one now. */
     boolean isOlderClusterVisible() {
         return clusterId != 0;
     }
 
-    /** Its id; 0 if there is none. */
+    /** Returns the id of the older cluster, or 0 if none is visible. */
     long clusterId() {
         return clusterId;
     }
 
-    /** Since when it has been seen. */
+    /** Returns the time since which the older cluster has been continuously visible. */
     long visibleSinceNanos() {
         return visibleSinceNanos;
     }

@@ -13,10 +13,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster that the store names, as seen by a node that is in no cluster. Another may take its place once half of
- * its voters are gone: the other half can act only if the store strikes these out, and it does one or the other. A
- * voter is gone when another run is at its address, when its port on this machine is closed, or when DNS, which has to
- * name all who run, names it no more. Silence proves nothing.
+ * Tracks the cluster in the store's {@link ClusterRecord} for a node that belongs to no cluster, and decides when a new
+ * cluster may replace it.
+ *
+ * <p>The recorded cluster may be replaced once at least half of its voters are gone and the leases of the rest have had
+ * time to expire. The remaining voters are not a majority, so they can keep acting only by removing the others from the
+ * record. Both that removal and the replacement are compare-and-set writes, so only one of them can succeed.
+ *
+ * <p>A voter is gone if a different node is running at its address, if it ran on this machine and its port is closed,
+ * or if DNS discovery, which must list all running nodes, no longer returns its address. A voter that merely does not
+ * respond is never considered gone.
  */
 final class RecordedClusterTracker {
     private static final long READ_INTERVAL_NANOS = 1_000_000_000L;
@@ -35,23 +41,34 @@ final class RecordedClusterTracker {
     private long lastRevision;
     private String lastFailure = "";
 
-    /** {@code maxLeaseDuration} is how long a member may act after it has lost touch with the others; null if no store keeps a record. */
+    /**
+     * Creates a tracker. {@code maxLeaseDuration} is how long a member may keep acting after it loses contact with the
+     * others, or null if no store keeps a cluster record.
+     */
     RecordedClusterTracker(@Nullable Duration maxLeaseDuration, long nowNanos) {
         this.maxLeaseDuration = maxLeaseDuration;
         this.lastRequestNanos = nowNanos - READ_INTERVAL_NANOS;
     }
 
-    /** Whether a store keeps a record, as far as this node knows. */
+    /**
+     * Returns whether a store keeps a cluster record. This is assumed until the store reports that it cannot hold one.
+     */
     boolean isRecordKept() {
         return maxLeaseDuration != null && !ClusterRecord.UNKEPT.equals(lastRecord);
     }
 
-    /** Whether a record was read, so that the store names one cluster only. */
+    /**
+     * Returns whether the latest request returned a record, in which case the store ensures that only one cluster is
+     * formed.
+     */
     boolean hasRecord() {
         return lastRecord != null && isRecordKept();
     }
 
-    /** The store has answered; {@code terminated} are those in the record whose ports on this machine are closed. */
+    /**
+     * Handles a record returned by the store. {@code terminated} contains the nodes in the record that ran on this
+     * machine and whose ports are now closed.
+     */
     void onRecordReceived(ClusterRecord record, SortedSet<NodeId> terminated) {
         lastRecord = record;
         previousVoterCount = isOwnAttempt(record) || isUnjoinedFirstCluster(record)
@@ -62,14 +79,17 @@ final class RecordedClusterTracker {
         lastFailure = "";
     }
 
-    /** The store has not answered; what was to be written may have been, or may still be. */
+    /**
+     * Handles a failed request. The record is unknown afterward, because a failed write may have been applied or may
+     * still be applied.
+     */
     void onRequestFailed(String reason) {
         lastRecord = null;
         isRequestPending = false;
         lastFailure = reason;
     }
 
-    /** Reads the record unless that was done a moment ago. */
+    /** Requests a read of the record, at most once per second and only if no other request is pending. */
     void readRecordIfDue(long nowNanos, List<FormationOutput> outputs) {
         if (isRecordKept() && !isRequestPending && nowNanos - lastRequestNanos >= READ_INTERVAL_NANOS) {
             markRequestSent(nowNanos);
@@ -77,7 +97,10 @@ final class RecordedClusterTracker {
         }
     }
 
-    /** Has the store name the cluster {@code clusterId} of {@code founder}, unless an answer is still missing. */
+    /**
+     * Requests that the record be replaced with the new cluster of {@code founder}. Does nothing if the current record
+     * is unknown or another request is pending.
+     */
     void replaceRecord(long nowNanos, long clusterId, NodeId founder, List<FormationOutput> outputs) {
         if (lastRecord != null && !isRequestPending) {
             markRequestSent(nowNanos);
@@ -90,8 +113,8 @@ final class RecordedClusterTracker {
     }
 
     /**
-     * Whether this names a first cluster that never had a member beside its founder: then it does not tell how many
-     * votes are enough.
+     * Returns whether the record describes a first cluster that never had a member other than its founder. The size of
+     * such a cluster must not lower the quorum for the next one.
      */
     private static boolean isUnjoinedFirstCluster(ClusterRecord record) {
         return record.voters().size() <= 1 && record.out().isEmpty();
@@ -102,7 +125,7 @@ final class RecordedClusterTracker {
         lastRequestNanos = nowNanos;
     }
 
-    /** This is what is seen now. */
+    /** Recomputes which recorded voters are gone, and since when at least half of them have been. */
     void updateGoneVoters(long nowNanos, FormationView view, ContactSource source) {
         ClusterRecord record = lastRecord;
         if (record == null) {
@@ -122,7 +145,8 @@ final class RecordedClusterTracker {
             possiblyLiveVoters.removeIf(node -> !view.contacts().contains(node.contactPoint()));
         }
         boolean isHalfGoneNow = 2 * possiblyLiveVoters.size() <= record.voters().size();
-        // An earlier run may still be seen at the address of a voter that is new.
+        // Restart the wait for each new revision: the different node that is visible at a new voter's address may be an
+        // earlier one, which does not prove that the voter is gone.
         if (isHalfGoneNow && (!isHalfGone || record.revision() != lastRevision)) {
             halfGoneSinceNanos = nowNanos;
         }
@@ -130,7 +154,7 @@ final class RecordedClusterTracker {
         isHalfGone = isHalfGoneNow;
     }
 
-    /** Whether another cluster may take its place now; always so without a store. */
+    /** Returns whether a new cluster may replace the recorded one now. This is always true if no record is kept. */
     boolean isReplaceable(long nowNanos) {
         if (!isRecordKept()) {
             return true;
@@ -140,7 +164,9 @@ final class RecordedClusterTracker {
         return lastRecord != null && (isReplaceableImmediately || haveLeasesEnded);
     }
 
-    /** Whether the store names a cluster that this node wanted to form: then nobody else can. */
+    /**
+     * Returns whether the record holds one of this node's own attempts, in which case no other node can form a cluster.
+     */
     boolean isOwnAttempt() {
         return lastRecord != null && isOwnAttempt(lastRecord);
     }
@@ -149,22 +175,24 @@ final class RecordedClusterTracker {
         return ownClusterIds.contains(record.clusterId());
     }
 
-    /** Whether the store names this cluster. */
     boolean isRecordedCluster(long clusterId) {
         return lastRecord != null && lastRecord.clusterId() == clusterId;
     }
 
-    /** Whether it is known that the store names another cluster, which is not free. */
+    /** Returns whether the record is known and holds a cluster that may not be replaced yet. */
     boolean isHeldByOtherCluster(long nowNanos) {
         return lastRecord != null && !isReplaceable(nowNanos);
     }
 
-    /** How many must vote: {@code initialNodes}, or half of the voters if these are fewer, as the store lets only one cluster be formed. */
+    /**
+     * Returns the number of votes needed for a new cluster: {@code initialNodes}, or half of the previous cluster's
+     * voters (rounded up) if that is less. The lower number is safe because the store lets only one cluster form.
+     */
     int quorumSize(int initialNodes) {
         return previousVoterCount == 0 ? initialNodes : Math.min(initialNodes, (previousVoterCount + 1) / 2);
     }
 
-    /** What this node waits for, as a sentence for people; null if nothing. */
+    /** Returns the human-readable reason why the record prevents forming a cluster, or null if it does not. */
     @Nullable
     String findBlockingReason(long nowNanos) {
         if (isReplaceable(nowNanos)) {

@@ -4,11 +4,11 @@ import dev.muster.membership.NodeId;
 import java.util.List;
 
 /**
- * The cluster that a node is of or tries to be of.
+ * The cluster that a node belongs to or is trying to join.
  *
- * @param clusterId its id; 0 for none
- * @param joinNodes through whom it is joined; empty for the founder
- * @param isConfirmed whether it will not be dissolved
+ * @param clusterId the id of the cluster, or 0 if there is none
+ * @param joinNodes the members through which the node joins; empty for the founder
+ * @param isConfirmed whether the cluster has passed its probation
  */
 record TargetCluster(long clusterId, List<NodeId> joinNodes, boolean isConfirmed) {
     static final TargetCluster NONE = new TargetCluster(0, List.of(), false);
@@ -17,7 +17,6 @@ record TargetCluster(long clusterId, List<NodeId> joinNodes, boolean isConfirmed
         joinNodes = List.copyOf(joinNodes);
     }
 
-    /** The same cluster, confirmed. */
     TargetCluster asConfirmed() {
         return new TargetCluster(clusterId, joinNodes, true);
     }

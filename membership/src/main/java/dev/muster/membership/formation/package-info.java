@@ -1,7 +1,8 @@
 /**
- * Who may form a cluster, and which cluster a node joins: contact points, votes with a time limit, and a probation for
- * what has been formed. After the caution of Pekko's cluster bootstrap (lowest address, stable view, required contact
- * points), with leases in the sense of Gray and Cheriton (SOSP 1989) where that scheme only hopes.
+ * Decides which cluster a node joins and which node may form a new one, using contact points, time-limited votes and a
+ * probation period for new clusters. The preconditions follow Pekko's Cluster Bootstrap (lowest address, stable view,
+ * required number of contact points). Those alone do not guarantee a single cluster, so the votes are leases in the
+ * sense of Gray and Cheriton (SOSP 1989).
  */
 @NullMarked
 package dev.muster.membership.formation;

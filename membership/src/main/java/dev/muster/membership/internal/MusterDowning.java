@@ -3,13 +3,15 @@ package dev.muster.membership.internal;
 import org.apache.pekko.actor.ActorSystem;
 
 /**
- * The name by which configurations know {@link dev.muster.membership.lease.MusterDowning}, and by which nodes announce it: Pekko compares it when a node joins.
+ * The former class name of {@link dev.muster.membership.lease.MusterDowning}. Existing configurations refer to this
+ * name, and running nodes announce it. It must remain available because Pekko compares the class name of the downing
+ * provider when a node joins.
  *
- * @deprecated name {@link dev.muster.membership.lease.MusterDowning} in new clusters
+ * @deprecated configure {@link dev.muster.membership.lease.MusterDowning} in new clusters
  */
 @Deprecated
 public final class MusterDowning extends dev.muster.membership.lease.MusterDowning {
-    /** Called by Pekko. */
+    /** Creates the downing provider. Pekko calls this constructor by reflection. */
     public MusterDowning(ActorSystem system) {
         super(system);
     }

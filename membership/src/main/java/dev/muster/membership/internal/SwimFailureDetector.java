@@ -4,13 +4,15 @@ import com.typesafe.config.Config;
 import org.apache.pekko.event.EventStream;
 
 /**
- * The name by which configurations know {@link dev.muster.membership.swim.SwimFailureDetector}, and by which nodes announce it: Pekko compares it when a node joins.
+ * The former class name of {@link dev.muster.membership.swim.SwimFailureDetector}. Existing configurations refer to
+ * this name, and running nodes announce it. It must remain available because Pekko compares the class name of the
+ * failure detector when a node joins.
  *
- * @deprecated name {@link dev.muster.membership.swim.SwimFailureDetector} in new clusters
+ * @deprecated configure {@link dev.muster.membership.swim.SwimFailureDetector} in new clusters
  */
 @Deprecated
 public final class SwimFailureDetector extends dev.muster.membership.swim.SwimFailureDetector {
-    /** Called by Pekko. */
+    /** Creates the failure detector. Pekko calls this constructor by reflection. */
     public SwimFailureDetector(Config config, EventStream events) {
         super(config, events);
     }

@@ -1,4 +1,4 @@
-/** Former names of classes that configurations name. */
+/** Aliases that keep the former names of classes that are referenced in configuration. */
 @NullMarked
 package dev.muster.membership.internal;
 

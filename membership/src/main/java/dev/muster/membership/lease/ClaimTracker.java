@@ -13,21 +13,24 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * This node as one that downs members: which ones it claims, and from when on each voter says that such a member can
- * hold no lease of its. Not thread safe.
+ * Tracks the claims that this node has made on members that it intends to down, and the votes on them. For each claim,
+ * it records which voters have accepted it and when their last grant to the claimed member expires. Not thread safe.
  */
 final class ClaimTracker {
     private final SortedMap<NodeId, ActiveClaim> claims = new TreeMap<>();
     private final SortedMap<NodeId, Long> latestVoteNumbers = new TreeMap<>();
-    /** For each voter, the members that it knows to be cleared by somebody else. */
+    /** For each voter, the members that it reports as fenced by some other node. */
     private final SortedMap<NodeId, SortedSet<NodeId>> fencedByVoter = new TreeMap<>();
 
-    /** A claim, the first renewal that has it, and for each voter from when on the member can hold no lease of its. */
+    /**
+     * A claim, the number of the first renewal that carried it, and for each accepting voter the time at which its last
+     * grant to the member expires.
+     */
     private record ActiveClaim(Claim.Kind kind, long firstRenewalNumber, SortedMap<NodeId, Long> grantExpiryNanos) {}
 
     /**
-     * Claims these members, from the renewal {@code nextRenewalNumber} on. Returns whether that is anything new. A claim on
-     * another ground is a new one: a voter that went along with the old one may refuse this one.
+     * Replaces the claims, starting with the renewal {@code nextRenewalNumber}, and returns whether they changed. A
+     * claim whose kind changes loses its votes, because a voter that accepted the old kind may reject the new one.
      */
     boolean replaceClaims(SortedMap<NodeId, Claim.Kind> newClaims, long nextRenewalNumber) {
         boolean isChanged = claims.keySet().retainAll(newClaims.keySet());
@@ -42,14 +45,12 @@ final class ClaimTracker {
         return isChanged;
     }
 
-    /** The claims, by member. */
     SortedMap<NodeId, Claim.Kind> claims() {
         SortedMap<NodeId, Claim.Kind> kinds = new TreeMap<>();
         claims.forEach((node, claim) -> kinds.put(node, claim.kind()));
         return kinds;
     }
 
-    /** The members that are claimed on such a ground. */
     List<NodeId> findClaimedMembers(Predicate<Claim.Kind> kindFilter) {
         List<NodeId> nodes = new ArrayList<>();
         claims.forEach((node, claim) -> {
@@ -61,8 +62,9 @@ final class ClaimTracker {
     }
 
     /**
-     * A voter says which claims it goes along with: those and no others. What it said of one that was taken back meanwhile does
-     * not count, nor what it said before it said something newer.
+     * Replaces a voter's acceptances with exactly those in {@code vote}. A vote is ignored if the voter has already
+     * answered a later renewal, and it does not count for a claim that was withdrawn and made again after the renewal
+     * that it answers.
      */
     void onVote(long nowNanos, NodeId from, LeaseMessage.Vote vote) {
         if (vote.number() < latestVoteNumbers.getOrDefault(from, 0L)) {
@@ -87,7 +89,10 @@ final class ClaimTracker {
         }
     }
 
-    /** The voters of which {@code node} can hold no lease now. Members that are to be downed have no say. */
+    /**
+     * Returns the voters that have accepted the claim on {@code node} and whose grants to it have expired. Voters that
+     * are claimed themselves are excluded.
+     */
     SortedSet<NodeId> votersWithExpiredGrants(long nowNanos, NodeId node) {
         SortedSet<NodeId> voters = new TreeSet<>();
         ActiveClaim claim = claims.get(node);
@@ -101,7 +106,7 @@ final class ClaimTracker {
         return voters;
     }
 
-    /** Which of {@code voters} go along with all claims, whether or not the claimed members can still hold a lease. */
+    /** Returns the subset of {@code voters} that has accepted every claim, whether or not their grants have expired. */
     SortedSet<NodeId> votersAcceptingAllClaims(Collection<NodeId> voters) {
         SortedSet<NodeId> accepting = new TreeSet<>(voters);
         claims.values()
@@ -109,7 +114,7 @@ final class ClaimTracker {
         return accepting;
     }
 
-    /** The members that somebody else has cleared, as far as one of {@code voters} knows. */
+    /** Returns the members that any of {@code voters} reports as fenced by another node. */
     SortedSet<NodeId> membersFencedByOthers(Collection<NodeId> voters) {
         SortedSet<NodeId> fenced = new TreeSet<>();
         fencedByVoter.forEach((voter, reported) -> {
@@ -120,7 +125,6 @@ final class ClaimTracker {
         return fenced;
     }
 
-    /** Forgets whoever is a member no more. */
     void retainMembers(Collection<NodeId> members) {
         fencedByVoter.keySet().retainAll(members);
         claims.keySet().retainAll(members);

@@ -14,7 +14,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Asks a {@link Witness} with a limit of time, and looks at the ports of this machine. Thread safe. */
+/**
+ * Reads and writes the cluster record through a {@link Witness} with a timeout, and probes the recorded members that
+ * ran on this machine. Thread safe.
+ */
 public final class ClusterRecordClient {
     private static final long TIMEOUT_SECONDS = 3;
 
@@ -22,22 +25,25 @@ public final class ClusterRecordClient {
     private final NodeId self;
     private final Executor probeExecutor;
 
-    /** {@code probeExecutor} is where ports are tried. */
+    /** Creates a client that runs its blocking port probes on {@code probeExecutor}. */
     public ClusterRecordClient(Witness witness, NodeId self, Executor probeExecutor) {
         this.witness = witness;
         this.self = self;
         this.probeExecutor = probeExecutor;
     }
 
-    /** A record, and its voters who listened on this machine and do so no more; where all have left, those who are out. */
+    /**
+     * A cluster record, and those of its voters that ran on this machine and whose ports are now closed. If the record
+     * has no voters, its former members are probed instead.
+     */
     public record ProbedRecord(ClusterRecord record, SortedSet<NodeId> exitedLocally) {}
 
-    /** The present record; fails if the store does not answer in time. */
+    /** Reads the current record. The stage fails if the store does not respond in time. */
     public CompletionStage<ClusterRecord> read() {
         return callWithTimeout(Witness::read);
     }
 
-    /** Replaces the record, and says which is present then. */
+    /** Replaces the record by compare-and-set, and returns the record that is stored afterward. */
     public CompletionStage<ClusterRecord> replace(ClusterRecord next) {
         return callWithTimeout(store -> store.replace(next));
     }
@@ -50,7 +56,10 @@ public final class ClusterRecordClient {
         }
     }
 
-    /** Adds who has ended on this machine: there a refused connection comes from nobody else. */
+    /**
+     * Probes the ports of the record's members that ran on this machine. A local refusal cannot come from a proxy, so
+     * it proves that the process has exited.
+     */
     public CompletionStage<ProbedRecord> probeLocalMembers(ClusterRecord record) {
         return CompletableFuture.supplyAsync(
                 () -> {

@@ -14,18 +14,22 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Keeps the record in the store in step with the members, and has some of them struck out where half of the voters have to go on without
- * the others. Asks one thing at a time, and nothing before it has first been told what a store keeps. Not thread safe.
+ * Keeps the cluster record in the store up to date with the membership, and breaks a tie between two halves of the
+ * voters by evicting the other half from the record. It has at most one store request in flight, and sends none until
+ * it has received a first record. Not thread safe.
  */
 final class ClusterRecordUpdater {
-    /** A node without a lease may be out, so it reads the record this often, in intervals. */
+    /** A node without a lease may have been evicted, so it reads the record once per this many renewal intervals. */
     private static final int READ_EVERY_INTERVALS = 2;
 
     private final NodeId self;
     private final RecordedVoters recordedVoters;
     private final Strategy strategy;
     private final boolean isEnabled;
-    /** How long one member lets another try first. */
+    /**
+     * The renewal interval. Each member waits one interval longer than its predecessor before it writes, so that writes
+     * rarely conflict.
+     */
     private final long intervalNanos;
 
     private final SortedSet<NodeId> recordAwareMembers = new TreeSet<>();
@@ -44,14 +48,17 @@ final class ClusterRecordUpdater {
         this.lastRequestNanos = nowNanos;
     }
 
-    /** {@code node} has said which record it knows, so it counts by the record, too. */
+    /** Notes that {@code node} supports the cluster record if its message carried a revision. */
     void noteRecordSupport(NodeId node, long revision) {
         if (revision != LeaseMessage.RECORD_UNSUPPORTED) {
             recordAwareMembers.add(node);
         }
     }
 
-    /** The same by a renewal; whoever knows an older record is told the newest. */
+    /**
+     * Notes whether the sender of a renewal supports the cluster record, and sends it the newest record if its revision
+     * is older.
+     */
     void onRenewal(NodeId node, long revision, List<DowningOutput> outputs) {
         noteRecordSupport(node, revision);
         if (revision != LeaseMessage.RECORD_UNSUPPORTED
@@ -60,13 +67,16 @@ final class ClusterRecordUpdater {
         }
     }
 
-    /** Tells those of {@code members} that can be told of a record. */
+    /** Sends {@code record} to those of {@code members} that support the cluster record. */
     void broadcastRecord(ClusterRecord record, SortedSet<NodeId> members, List<DowningOutput> outputs) {
         Split.among(members, recordAwareMembers)
                 .forEach(node -> outputs.add(new DowningOutput.Send(node, new LeaseMessage.RecordUpdate(record))));
     }
 
-    /** Whoever shares a member with this cluster is this cluster, as no run is a member twice. */
+    /**
+     * Returns whether the record has no voters or shares a node with this cluster. One shared node is enough, because a
+     * node is only ever a member of one cluster.
+     */
     boolean belongsToThisCluster(ClusterRecord storedRecord, Census census) {
         return storedRecord.voters().isEmpty()
                 || storedRecord.voters().contains(self)
@@ -74,14 +84,14 @@ final class ClusterRecordUpdater {
                         .anyMatch(voter -> census.find(voter).isPresent());
     }
 
-    /** Where all members count by the record, the store decides which of two halves goes on. */
+    /** Returns the configured strategy, with the store as its tie breaker if all members support the cluster record. */
     Strategy effectiveStrategy(Census census) {
         return strategy instanceof KeepMajority majority && areAllRecordAware(census.present())
                 ? new KeepMajority(majority.role(), KeepMajority.TieBreaker.STORE)
                 : strategy;
     }
 
-    /** Whether it is known of all these that they count by the record. */
+    /** Returns whether there is a record and all of {@code members} are known to count quorums against it. */
     private boolean areAllRecordAware(Collection<NodeId> members) {
         Set<NodeId> others = new TreeSet<>(members);
         others.remove(self);
@@ -89,19 +99,22 @@ final class ClusterRecordUpdater {
     }
 
     /**
-     * Members that this node has had struck out, or may have: it claims them until it knows that they are not struck
-     * out.
+     * Returns the members that this node has evicted from the record or may have evicted. The node keeps its claims on
+     * them until the eviction is known to have failed.
      */
     SortedSet<NodeId> evicted() {
         return evicted;
     }
 
-    /** The store has answered, or will not: another question may be asked. */
+    /** Allows the next store request, after the previous one has completed or timed out. */
     void onRequestCompleted() {
         isAwaitingStore = false;
     }
 
-    /** Half of the voters are no quorum without those that this node claims, unless the store strikes these out. */
+    /**
+     * Asks the store to evict the claimed members if the survivors are half of the voters, and therefore not a quorum
+     * without the eviction.
+     */
     void evictClaimedMembersIfTied(
             long nowNanos,
             Census census,
@@ -128,7 +141,10 @@ final class ClusterRecordUpdater {
         }
     }
 
-    /** Writes what has changed when it is this node's turn, and asks when it has to know. */
+    /**
+     * Retries a write whose outcome is unknown, or writes membership changes once it is this node's turn. Otherwise,
+     * reads the record periodically while this node has no lease or no record.
+     */
     void syncRecord(long nowNanos, Census census, boolean hasLease, List<DowningOutput> outputs) {
         if (!isEnabled || isAwaitingStore) {
             return;
@@ -169,7 +185,6 @@ final class ClusterRecordUpdater {
         lastRequestNanos = nowNanos;
     }
 
-    /** Forgets whoever is a member no more. */
     void retainMembers(Collection<NodeId> members) {
         recordAwareMembers.retainAll(members);
         evicted.retainAll(members);

@@ -28,8 +28,11 @@ import org.apache.pekko.cluster.Reachability;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Puts together what Pekko's cluster and SWIM tell, as downing wants to see it. Two of Pekko's events are not public API: who does not
- * reach whom, and who has seen the newest state. Pekko's own resolver lives on them, too. Not thread safe.
+ * Builds the view of the cluster that downing evaluates, a {@link Picture}, from Pekko's cluster events and SWIM's
+ * outputs.
+ *
+ * <p>Two of the events, {@code ReachabilityChanged} and {@code SeenChanged}, are not part of Pekko's public API, but
+ * Pekko's own resolver depends on them too. Not thread safe.
  */
 final class ClusterViewBuilder {
     private final String dataCenter;
@@ -40,12 +43,14 @@ final class ClusterViewBuilder {
     private SortedSet<NodeId> seen = Collections.emptySortedSet();
     private Isolation isolation = Isolation.CONNECTED;
 
-    /** Sees members of {@code dataCenter} only, as others decide for themselves. */
+    /**
+     * Creates a builder that includes only the members of {@code dataCenter}, because each data center makes its own
+     * downing decisions.
+     */
     ClusterViewBuilder(String dataCenter) {
         this.dataCenter = dataCenter;
     }
 
-    /** Follows an event of the cluster. */
     void apply(ClusterDomainEvent event) {
         if (event instanceof MemberEvent change && change.member().dataCenter().equals(dataCenter)) {
             Voter voter = toVoter(change.member());
@@ -65,7 +70,6 @@ final class ClusterViewBuilder {
         }
     }
 
-    /** Follows what SWIM finds out. */
     void apply(SwimOutput output) {
         if (output instanceof SwimOutput.MemberChanged changed) {
             if (changed.after().status().isFinal()) {
@@ -78,12 +82,12 @@ final class ClusterViewBuilder {
         }
     }
 
-    /** Whether a member says that something stands before its port. */
+    /** Returns whether {@code node} advertises that a proxy or firewall is in front of its port. */
     boolean isBehindProxy(NodeId node) {
         return membersBehindProxy.contains(node);
     }
 
-    /** All that is seen now. */
+    /** Returns a snapshot of the current view. */
     Picture build() {
         return new Picture(Census.of(voters.values()), accusations, seen, statuses, isolation);
     }
@@ -99,7 +103,10 @@ final class ClusterViewBuilder {
         return accusations;
     }
 
-    /** Pekko names only addresses here; where two runs had the same one, the older is gone before the newer is a member. */
+    /**
+     * Pekko reports only addresses here, without uids. That is unambiguous, because an old node is removed before a new
+     * one at the same address becomes a member.
+     */
     private SortedSet<NodeId> findMembersAt(Iterable<Address> addresses) {
         SortedSet<String> hostsAndPorts = new TreeSet<>();
         addresses.forEach(address -> hostsAndPorts.add(

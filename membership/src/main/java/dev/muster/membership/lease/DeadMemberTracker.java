@@ -10,18 +10,25 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Which members are known to be dead, by proof and not by silence: its host refuses connections to its port, or
- * whoever started it says so. Not thread safe.
+ * Tracks which members are proven dead, and schedules the port probes that supply the proof. A member is dead if its
+ * host refuses connections to its port, if its supervisor or its file lock shows that its process has exited, or if a
+ * restarted node has taken over its address. A timeout is never proof. Not thread safe.
  */
 public final class DeadMemberTracker {
-    /** After a connection has ended, the port is tried this many times as often, for this many intervals. */
+    /**
+     * After a connection to a member closes, its port is probed this many times as often as usual, for
+     * {@link #FAST_PROBE_INTERVALS} probe intervals.
+     */
     private static final int FAST_PROBE_FACTOR = 5;
 
     private static final int FAST_PROBE_INTERVALS = 2;
 
     private final long intervalNanos;
     private final SortedMap<NodeId, ProbeResult> lastProbes = new TreeMap<>();
-    /** Whose port is being tried: an attempt may have to wait for others, and then one more would only wait, too. */
+    /**
+     * Members whose port is being probed. A probe may be queued behind others, and a second probe of the same port
+     * would only lengthen the queue.
+     */
     private final SortedSet<NodeId> probesInFlight = new TreeSet<>();
 
     private final SortedSet<NodeId> reportedExited = new TreeSet<>();
@@ -29,15 +36,19 @@ public final class DeadMemberTracker {
     private final SortedSet<NodeId> restarted = new TreeSet<>();
     private final SortedMap<NodeId, Long> connectionClosedNanos = new TreeMap<>();
 
-    /** What is known of a port, and since when. */
     private record ProbeResult(long completedNanos, PortStatus portStatus) {}
 
-    /** Tries a port again {@code intervalNanos} after the last attempt has ended. */
+    /**
+     * Creates a tracker that allows the next probe of a port {@code intervalNanos} after the previous one completed.
+     */
     DeadMemberTracker(long intervalNanos) {
         this.intervalNanos = intervalNanos;
     }
 
-    /** Whether it is time to try the port of {@code node}; if so, the caller has to try it. */
+    /**
+     * Returns whether the port of {@code node} is due for a probe. If so, the probe is marked as in flight and the
+     * caller must perform it.
+     */
     boolean startProbeIfDue(long nowNanos, NodeId node) {
         ProbeResult lastProbe = lastProbes.get(node);
         long delayNanos = connectionClosedNanos.containsKey(node) ? intervalNanos / FAST_PROBE_FACTOR : intervalNanos;
@@ -51,14 +62,14 @@ public final class DeadMemberTracker {
     }
 
     /**
-     * A connection to where the node listens has ended, as those of a process do that ends. Its port may take others for a moment yet, so
-     * it is tried more often for a while.
+     * Records that a connection to {@code node} has closed, as happens when its process exits. The port may accept
+     * connections for a moment longer, so it is probed more often for a while.
      */
     void onConnectionClosed(long nowNanos, NodeId node) {
         connectionClosedNanos.put(node, nowNanos);
     }
 
-    /** Whose connections have ended just now. */
+    /** Returns the members whose connection closed recently enough for fast probing, and forgets the others. */
     SortedSet<NodeId> recentlyDisconnected(long nowNanos) {
         connectionClosedNanos
                 .values()
@@ -66,15 +77,19 @@ public final class DeadMemberTracker {
         return new TreeSet<>(connectionClosedNanos.keySet());
     }
 
-    /** The node speaks, so whatever refused was not it. */
+    /**
+     * Discards the probe result for {@code node}. The node has sent a message, so any refusal came from something else,
+     * such as a firewall.
+     */
     void onRenewalReceived(NodeId node) {
         lastProbes.remove(node);
         probesInFlight.remove(node);
     }
 
     /**
-     * Another run at the address of a member proves that it has ended, but only if SWIM knew the member before: of a new one Pekko may
-     * tell first.
+     * Detects restarted members. A different node at a member's address proves that the member has exited, but only if
+     * SWIM listed the member earlier. Otherwise the member may be the newer of the two, because Pekko can report a new
+     * member before SWIM does.
      */
     void onViewChanged(Picture picture) {
         seenBySwim.addAll(picture.statuses().keySet());
@@ -101,7 +116,7 @@ public final class DeadMemberTracker {
                 || (lastProbe != null && lastProbe.portStatus() == PortStatus.REFUSED);
     }
 
-    /** The members that are dead and not decided to be out. */
+    /** Returns the members that are proven dead and have not been downed yet. */
     SortedSet<NodeId> findDeadMembers(Census census) {
         SortedSet<NodeId> dead = new TreeSet<>(reportedExited);
         dead.addAll(restarted);
@@ -114,7 +129,6 @@ public final class DeadMemberTracker {
         return dead;
     }
 
-    /** Forgets whoever is a member no more. */
     void retainMembers(Collection<NodeId> members) {
         lastProbes.keySet().retainAll(members);
         probesInFlight.retainAll(members);
@@ -124,13 +138,15 @@ public final class DeadMemberTracker {
         connectionClosedNanos.keySet().retainAll(members);
     }
 
-    /** What became of an attempt to connect to where a member listens. */
+    /** The result of trying to connect to a member's port. */
     public enum PortStatus {
-        /** Its host answers that nobody listens there: the process has ended. */
+        /** The member's host refused the connection, which proves that the process has exited. */
         REFUSED,
-        /** Somebody took the connection. */
+        /** The connection was accepted. */
         OPEN,
-        /** Anything else: time ran out, the host is not there, or the way to it. Proves nothing. */
+        /**
+         * The attempt failed in another way, such as a timeout or an unreachable host or network. This proves nothing.
+         */
         INCONCLUSIVE
     }
 }

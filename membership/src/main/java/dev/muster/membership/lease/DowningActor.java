@@ -33,29 +33,29 @@ import org.apache.pekko.coordination.lease.javadsl.Lease;
 import org.apache.pekko.remote.artery.ThisActorSystemQuarantinedEvent;
 import org.jspecify.annotations.Nullable;
 
-/** Drives {@link DowningStateMachine}: tells it what Pekko and SWIM see, and carries its outputs out. Decides nothing. */
+/**
+ * Runs {@link DowningStateMachine}. The actor passes it events from Pekko, SWIM and the store, and performs its
+ * outputs. It makes no protocol decisions itself.
+ */
 final class DowningActor extends AbstractBehavior<DowningActor.Command> implements DowningOutput.Handler {
-    /** How often the machine is asked in the time of a lease: it renews six times. */
+    /** The number of ticks per lease period, which gives five ticks per renewal interval. */
     private static final int TICKS_PER_LEASE = 30;
 
     private static final Duration MISSING_TABLE_RETRY_DELAY = Duration.ofMinutes(1);
 
-    /** What the actor is told. */
     sealed interface Command extends DeadLetterSuppression {}
 
-    /** A frame that arrived, not yet looked at. */
+    /** A frame from another node that has not been decoded yet. */
     record FrameReceived(ControlFrame frame) implements Command {}
 
-    /** An event of Pekko's cluster. */
     record ClusterEventReceived(ClusterDomainEvent event) implements Command {}
 
-    /** SWIM has found something out. */
     record SwimOutputReceived(dev.muster.membership.swim.SwimOutput output) implements Command {}
 
-    /** Whoever started the process of {@code node} says that it has ended. */
+    /** A supervisor or a file lock shows that the process of {@code node} has exited. */
     record ProcessExited(NodeId node) implements Command {}
 
-    /** This node is of that cluster, and a store keeps a record of it. */
+    /** Supplies the id of this node's cluster and access to the store that keeps the cluster record. */
     record RecordStoreAttached(long clusterId, ClusterRecordClient recordClient, ClusterRecord knownRecord)
             implements Command {}
 
@@ -80,13 +80,14 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     /**
-     * What the actor works with.
+     * The actor's dependencies and settings.
      *
-     * @param probeExecutor where ports are tried
-     * @param externalLease the lease outside of the cluster; null where the strategy needs none
-     * @param decisionListener told of each decision, before it is carried out; must not block
-     * @param isDirect whether nothing stands between the nodes that could refuse a connection in the place of a node
-     * @param isDryRun whether somebody else decides, so that nothing is done to anybody
+     * @param probeExecutor runs the blocking port probes
+     * @param externalLease the lease for {@code lease-majority}; null for all other strategies
+     * @param decisionListener called with each decision before it is carried out; must not block
+     * @param isDirect whether this node has no proxy or firewall that could refuse a connection on behalf of another
+     *     node
+     * @param isDryRun whether decisions are only reported, while Pekko's resolver does the downing
      */
     record Setup(
             NodeId self,
@@ -129,7 +130,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
                 .subscribe(quarantineAdapter, ThisActorSystemQuarantinedEvent.class);
     }
 
-    /** An actor that runs {@code setup}; it is to be told the cluster's events and SWIM's outputs. */
+    /** Creates the behavior. The caller must forward Pekko's cluster events and SWIM's outputs to the actor. */
     static Behavior<Command> create(Setup setup) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new DowningActor(context, timers, setup)));
     }
@@ -187,7 +188,10 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         return this;
     }
 
-    /** When this node shuts down, Pekko reports every member as removed; that is not so. */
+    /**
+     * Ignores events once this node is shutting down, because Pekko then reports every member as removed even though
+     * the others are still running.
+     */
     private Behavior<Command> onClusterEvent(ClusterDomainEvent event) {
         isShuttingDown = isShuttingDown || event instanceof ClusterShuttingDown$;
         if (isShuttingDown) {
@@ -206,7 +210,10 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         return perform(downing.onViewChanged(nowNanos(), viewBuilder.build()));
     }
 
-    /** Nobody renews the lease any more, nor ends a node without one: unless its cluster has ended, the node must not stay. */
+    /**
+     * Stops the node, unless its cluster extension has already terminated. Without this actor, nothing would renew the
+     * lease or shut down a node that has none.
+     */
     private Behavior<Command> onPostStop() {
         setup.extension().setLeaseExpiry(nowNanos());
         if (!setup.cluster().isTerminated()) {
@@ -315,13 +322,14 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         return lease;
     }
 
-    // ---- the record in the store
+    // ---- Cluster record
 
     private Behavior<Command> onRecordStoreAttached(RecordStoreAttached next) {
         boolean isFirstAttachment = recordStore == null;
         recordStore = next;
         if (isFirstAttachment && next.knownRecord().clusterId() == next.clusterId()) {
-            return onStoreReply(next.knownRecord()); // who forms a cluster is recorded from its first moment on
+            // The founder of a cluster is in the record from the start, so no read is needed.
+            return onStoreReply(next.knownRecord());
         } else if (isFirstAttachment) {
             pipeStoreReply(next.recordClient().read());
         }
@@ -337,7 +345,8 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     private Behavior<Command> onStoreReply(ClusterRecord storedRecord) {
-        if (storedRecord.equals(ClusterRecord.UNKEPT)) { // until somebody makes the table
+        // The store has no table for the record. Check again until it has been created.
+        if (storedRecord.equals(ClusterRecord.UNKEPT)) {
             timers.startSingleTimer(Timer.ASK_STORE, MISSING_TABLE_RETRY_DELAY);
             return this;
         }

@@ -14,14 +14,21 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 
 /**
- * Which members this node claims, and when: dead ones at once, accused ones after a while, both only when it is this
- * node's turn. Not thread safe.
+ * Selects the members that this node claims for downing, and when. A dead member is a candidate immediately, and an
+ * unreachable member once the set of unreachable members is stable. The surviving members take turns in address order,
+ * so that normally only one of them makes the claims. Not thread safe.
  */
 final class DowningCandidates {
-    /** Pekko's gossip may say for a while that a member is not reached which SWIM hears again: no link is broken then. */
+    /**
+     * Broken links must be stable for this many times {@code stable-after}. Pekko's gossip can still report a member as
+     * unreachable for a while after SWIM has seen it recover, which looks like a broken link.
+     */
     private static final int BROKEN_LINK_STABILITY_FACTOR = 3;
 
-    /** So many stay alert: two may die at once, and the third has its turn at once. */
+    /**
+     * The number of members that keep liveness connections. If two of them die together, the third is first in line and
+     * detects it immediately.
+     */
     private static final int FIRST_RESPONDERS = 3;
 
     private final NodeId self;
@@ -47,7 +54,7 @@ final class DowningCandidates {
         this.brokenLinkTimer = new StabilityTimer(BROKEN_LINK_STABILITY_FACTOR * stableAfterNanos, nowNanos);
     }
 
-    /** This is what is seen now. */
+    /** Updates the stability timers from the current view. */
     void update(long nowNanos, Picture picture) {
         SortedSet<NodeId> unreachable = picture.accused();
         SortedSet<NodeId> stillAlive = picture.accused();
@@ -58,9 +65,10 @@ final class DowningCandidates {
     }
 
     /**
-     * The members on which this node has decided, those that it has had struck out, and, when it is its turn, those
-     * that should be downed. The first of those that stay has the first turn; the next one waits, in case the first
-     * does not act.
+     * Returns the claims for this node's next renewal. They always include the victims of its decisions and the members
+     * that it has evicted from the cluster record. New candidates are added only when it is this node's turn: the first
+     * surviving member claims them immediately, and each later member waits one more renewal interval in case the
+     * earlier ones do not act.
      */
     SortedMap<NodeId, Claim.Kind> computeClaims(
             long nowNanos,
@@ -97,6 +105,7 @@ final class DowningCandidates {
             }
         }
         boolean isStable = unreachableTimer.isStable(nowNanos) && brokenLinkTimer.isStable(nowNanos);
+        // Planted bug (simulation only): with the rule disabled, members are claimed as soon as they are unreachable.
         if (isStable || disabledRules.contains(DowningRule.STABLE_PERIOD)) {
             judgement.victims().forEach(node -> candidates.putIfAbsent(node, Claim.Kind.UNREACHABLE));
         }
@@ -120,15 +129,19 @@ final class DowningCandidates {
         return order;
     }
 
-    /** Whether it would be this node's turn if some of the others were the victims. */
+    /** Returns whether this node is one of the first {@value #FIRST_RESPONDERS} members in the downing order. */
     boolean isFirstResponder(Census census) {
         int position = downingOrder(census).indexOf(self);
         return position >= 0 && position < FIRST_RESPONDERS;
     }
 
-    /** The order in which victims are named: the same on every node. */
+    /**
+     * Returns the victims in the order in which a decision lists them. They arrive sorted by node, so the order is the
+     * same on every node.
+     */
     List<NodeId> orderVictims(long nowNanos, Collection<NodeId> victims) {
         List<NodeId> ordered = new ArrayList<>(victims);
+        // Planted bug (simulation only): with the rule disabled, the order depends on when each victim was detected.
         if (disabledRules.contains(DowningRule.SORTED_VICTIMS)) {
             ordered.sort((left, right) -> Long.compare(
                     candidateSinceNanos.getOrDefault(left, nowNanos),
@@ -138,8 +151,9 @@ final class DowningCandidates {
     }
 
     /**
-     * Whether it is known by now who is unreachable. That is so when nobody new has been accused for a while. Who is accused again and
-     * again is not new, so a link that flaps delays nothing. Not thread safe.
+     * Determines whether the set of unreachable members is stable, meaning that no new member has been reported for a
+     * given period. Repeated reports about the same member do not restart the timer, so a flapping link does not delay
+     * downing. Not thread safe.
      */
     static final class StabilityTimer {
         private final long stableAfterNanos;
@@ -151,7 +165,7 @@ final class DowningCandidates {
             this.lastChangeNanos = nowNanos;
         }
 
-        /** These are accused now. */
+        /** Records the members that are currently reported as unreachable. */
         void update(long nowNanos, SortedSet<NodeId> reported) {
             for (NodeId node : reported) {
                 if (lastReportedNanos.put(node, nowNanos) == null) {

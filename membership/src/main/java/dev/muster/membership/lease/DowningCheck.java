@@ -11,8 +11,13 @@ import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Refuses a join between nodes that count quorums or leases differently, as two sides could go on then. Where Muster does not down,
- * nothing is compared, so that nodes with and without it can be in one cluster. Pekko runs it on both sides of a join.
+ * Rejects a join between nodes whose downing settings differ, because nodes that count quorums or leases differently
+ * could let both sides of a partition survive. It compares the downing provider, the strategy and its settings, the
+ * profile, {@code lease}, {@code guard}, {@code dry-run} and {@code hosts-ask-for-lease}.
+ *
+ * <p>Muster's {@code reference.conf} registers this checker, and Pekko runs it on both sides of a join. On a node that
+ * uses another downing provider, it compares nothing, so that node can form a cluster with nodes that do not have
+ * Muster on their class path.
  */
 public final class DowningCheck extends JoinConfigCompatChecker {
     private static final String PROVIDER_KEY = "pekko.cluster.downing-provider-class";
@@ -20,7 +25,7 @@ public final class DowningCheck extends JoinConfigCompatChecker {
     private static final List<String> KEYS = Stream.concat(Stream.of(PROVIDER_KEY), SharedDowningKeys.KEYS.stream())
             .toList();
 
-    /** Made by Pekko. */
+    /** Creates the checker. Pekko calls this constructor by reflection. */
     public DowningCheck() {}
 
     @Override

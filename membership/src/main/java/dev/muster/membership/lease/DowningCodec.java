@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * {@link LeaseMessage}s with their senders as bytes: version, cluster name, sender, kind, number, then the fields of the kind. Bytes behind them
- * are fields of a later version and skipped.
+ * Encodes and decodes a {@link LeaseMessage} together with its sender. A frame contains the version, the cluster name,
+ * the sender, the message kind, the message number, and then the fields of that kind. Trailing bytes belong to a later
+ * version and are ignored.
  */
 @Pure
 public final class DowningCodec {
@@ -23,30 +24,24 @@ public final class DowningCodec {
     private static final int RENEW = 1;
     private static final int VOTE = 2;
     private static final int RECORD_UPDATE = 3;
-    /** In the order of their codes. */
+    /** The claim kinds in the order of their wire codes, which start at 1. */
     private static final List<Claim.Kind> CLAIM_KINDS =
             List.of(Claim.Kind.UNREACHABLE, Claim.Kind.DEAD, Claim.Kind.EXIT_REPORTED, Claim.Kind.FENCED);
 
     private final ClusterFrames frames;
 
     /**
-     * A codec for the nodes of one cluster.
+     * Creates a codec for the nodes of one cluster.
      *
-     * @param clusterName 1 to 255 bytes of UTF-8: nodes of another name do not hear these
+     * @param clusterName 1 to 255 bytes of UTF-8; frames with a different cluster name are rejected
      */
     public DowningCodec(String clusterName) {
         this.frames = new ClusterFrames(clusterName);
     }
 
-    /**
-     * A message and who sent it.
-     *
-     * @param from the sender
-     * @param message what it says
-     */
+    /** A message and its sender. */
     public record Packet(NodeId from, LeaseMessage message) {}
 
-    /** The frame of {@code packet}. */
     public byte[] encode(Packet packet) {
         FrameWriter frame = frames.newWriter(VERSION).writeNode(packet.from());
         if (packet.message() instanceof LeaseMessage.Renew renewal) {
@@ -79,15 +74,16 @@ public final class DowningCodec {
         return frame.toBytes();
     }
 
-    /** Whether {@code bytes} begin as those of a node of this cluster; says nothing about the rest. */
+    /** Returns whether {@code bytes} start with this cluster's header. The rest of the frame is not validated. */
     public boolean isFromThisCluster(byte[] bytes) {
         return frames.isFromSameCluster(bytes);
     }
 
     /**
-     * The packet in {@code bytes}.
+     * Decodes a frame.
      *
-     * @throws MalformedFrameException if they are none, of another cluster, or of a kind that this version does not know
+     * @throws MalformedFrameException if the frame is malformed, comes from another cluster, or has a message kind that
+     *     this version does not support
      */
     public Packet decode(byte[] bytes) {
         FrameReader frame = frames.newReader(bytes);
@@ -113,7 +109,7 @@ public final class DowningCodec {
         return new LeaseMessage.Renew(number, claims, readRecordRevision(frame));
     }
 
-    /** Earlier releases end here. */
+    /** Reads the optional last field, which releases without record support do not send. */
     private static long readRecordRevision(FrameReader frame) {
         return frame.remaining() == 0 ? LeaseMessage.RECORD_UNSUPPORTED : frame.readVarintAtMost(Long.MAX_VALUE);
     }

@@ -15,10 +15,11 @@ import dev.muster.membership.swim.SwimConfig;
 import java.time.Duration;
 
 /**
- * The settings under {@code muster.downing}.
+ * The parsed configuration under {@code muster.downing}.
  *
- * @param settings of the chosen profile
- * @param removalMargin how long the place of a removed member stays empty; zero where what nodes host asks for the lease
+ * @param settings the settings of the selected profile
+ * @param removalMargin how long Pekko waits before it restarts the work of a removed member elsewhere; zero if
+ *     everything that the nodes host checks the lease
  */
 public record DowningConfig(DowningSettings settings, Duration removalMargin) {
     static final String ROOT = "muster.downing";
@@ -28,7 +29,6 @@ public record DowningConfig(DowningSettings settings, Duration removalMargin) {
     private static final String HOSTS_ASK_FOR_LEASE_KEY = ROOT + ".hosts-ask-for-lease";
     private static final String STOP_WITHIN_KEY = ROOT + ".stop-within";
 
-    /** Checks the margin. */
     public DowningConfig {
         if (removalMargin.isNegative()) {
             throw new IllegalArgumentException(STOP_WITHIN_KEY + " must not be negative, was " + removalMargin);
@@ -36,9 +36,10 @@ public record DowningConfig(DowningSettings settings, Duration removalMargin) {
     }
 
     /**
-     * Reads what {@code config}, the configuration of an actor system, says.
+     * Reads the downing settings from an actor system's configuration.
      *
-     * @throws IllegalArgumentException if a value is missing, has the wrong type or is out of range; names the key
+     * @throws IllegalArgumentException if a value is missing, has the wrong type or is out of range; the message names
+     *     the key
      */
     public static DowningConfig of(Config config) {
         try {

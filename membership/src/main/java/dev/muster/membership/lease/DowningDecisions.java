@@ -16,10 +16,12 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Which members this node downs: those it claims, once a quorum has no lease of theirs left.
- * A decision waits until a quorum knows of it. Otherwise nobody might know once this
- * node is gone, and what it told Pekko could turn up after the others have gone on with the victims. Until then it may
- * be taken back. Not thread safe.
+ * Tracks this node's decisions to down members, from the moment that a claimed member's lease has provably expired
+ * until the decision is passed to Pekko.
+ *
+ * <p>A decision stays pending, and can be withdrawn, until a quorum has acknowledged it. Without that step, this node
+ * could call Pekko's {@code down} and then fail. No surviving member would have a record of the decision, and Pekko's
+ * gossip could deliver it after the others had continued with the victims as members. Not thread safe.
  */
 final class DowningDecisions {
     private final NodeId self;
@@ -48,32 +50,37 @@ final class DowningDecisions {
         this.disabledRules = disabledRules;
     }
 
-    /** The members claimed as dead that may be downed now, each for itself. */
+    /** Returns the members claimed as dead that can be downed now. Each one is considered independently. */
     List<NodeId> findDeadReadyToDown(long nowNanos) {
         List<NodeId> dead =
                 claimTracker.findClaimedMembers(kind -> kind == Claim.Kind.DEAD || kind == Claim.Kind.EXIT_REPORTED);
+        // Planted bug (simulation only): with the rule disabled, one node's probe is enough to down a member.
         dead.removeIf(node ->
                 !isLeaseProvenExpired(nowNanos, node) && !disabledRules.contains(DowningRule.QUORUM_FOR_THE_DEAD));
         return dead;
     }
 
-    /** The accused members, if they may be downed now: all or none. */
+    /** Returns the members claimed as unreachable if all of them can be downed now, and otherwise an empty list. */
     List<NodeId> findUnreachableReadyToDown(long nowNanos) {
         List<NodeId> unreachable = claimTracker.findClaimedMembers(kind -> kind == Claim.Kind.UNREACHABLE);
         boolean allLeasesExpired = unreachable.stream().allMatch(node -> isLeaseProvenExpired(nowNanos, node));
+        // Planted bug (simulation only): with the rule disabled, members are downed while they may still hold a lease.
         return allLeasesExpired || disabledRules.contains(DowningRule.LEASE_BEFORE_REMOVAL) ? unreachable : List.of();
     }
 
     /**
-     * Whether a quorum says that {@code node} can hold no lease of theirs, and has been a quorum for long enough to
-     * know.
+     * Returns whether a quorum confirms that its grants to {@code node} have expired, and the voters have been
+     * unchanged for long enough that grants by former voters have expired too.
      */
     private boolean isLeaseProvenExpired(long nowNanos, NodeId node) {
         return grantor.remainingLeaseNanos(nowNanos, node) == 0
                 && holder.isQuorum(votersConfirmingExpiry(nowNanos, node));
     }
 
-    /** The voters of which {@code node} can hold no lease. Those that may be out already have no say. */
+    /**
+     * Returns the voters whose grants to {@code node} have expired, plus this node. Voters that may already have been
+     * downed are excluded.
+     */
     private SortedSet<NodeId> votersConfirmingExpiry(long nowNanos, NodeId node) {
         SortedSet<NodeId> voters = claimTracker.votersWithExpiredGrants(nowNanos, node);
         voters.removeAll(grantor.fencedMembers());
@@ -86,7 +93,9 @@ final class DowningDecisions {
         pending.add(decision);
     }
 
-    /** Takes back what has lost its ground: victims may have turned up again, and whoever is out already needs no decision. */
+    /**
+     * Withdraws pending decisions that no longer apply, because a victim is reachable again or has already been downed.
+     */
     void withdrawObsoleteDecisions(Census census, Judgement judgement) {
         pending.removeIf(decision -> !decision.victims().stream()
                 .allMatch(node -> census.isIn(node)
@@ -95,7 +104,7 @@ final class DowningDecisions {
                                 || inheritedVictims.contains(node))));
     }
 
-    /** Downs the victims of the decisions that a quorum knows of. */
+    /** Downs the victims of every pending decision that a quorum has acknowledged. */
     void executeAcknowledgedDecisions(long nowNanos, List<DowningOutput> outputs) {
         List<Decision> acknowledged = pending.stream()
                 .filter(candidate -> isAcknowledgedByQuorum(nowNanos, candidate))
@@ -109,15 +118,16 @@ final class DowningDecisions {
     }
 
     private boolean isAcknowledgedByQuorum(long nowNanos, Decision decision) {
+        // Planted bug (simulation only): with the rule disabled, a crash decision needs no acknowledgment.
         return decision.victims().stream().allMatch(node -> holder.isQuorum(votersConfirmingExpiry(nowNanos, node)))
                 || (decision.ground() == Decision.Ground.CRASH
                         && disabledRules.contains(DowningRule.QUORUM_FOR_THE_DEAD));
     }
 
     /**
-     * The port of a member soon shows whether it is dead, if SWIM or Pekko doubts it or somebody else has downed it.
-     * It also shows that a member is alive after all: nobody speaks to the dead, so two nodes that take each other for
-     * dead would never find out.
+     * Probes the ports of members that SWIM or Pekko suspects or that another node has downed, which quickly shows
+     * whether they are dead. Members that already count as dead are probed too. No renewals are sent to them, so two
+     * live nodes that considered each other dead would otherwise never recover.
      */
     void probeSuspectedMembers(long nowNanos, Census census, SortedSet<NodeId> suspected, List<DowningOutput> outputs) {
         SortedSet<NodeId> probeTargets = deadMembers.findDeadMembers(census);
@@ -135,7 +145,7 @@ final class DowningDecisions {
         }
     }
 
-    /** Nobody needs to wait for a member that is down and was cleared by somebody. */
+    /** Reports downed members that any node has declared fenced, so that nothing waits for them to time out. */
     void reportDownedMembersAsFenced(Census census, List<DowningOutput> outputs) {
         for (NodeId node : grantor.fencedMembers()) {
             if (!census.isIn(node)) {
@@ -144,14 +154,16 @@ final class DowningDecisions {
         }
     }
 
-    /** Tells once that {@code node} can act no more. */
     private void reportFencedOnce(NodeId node, List<DowningOutput> outputs) {
         if (reportedFenced.add(node)) {
             outputs.add(new DowningOutput.Fenced(node));
         }
     }
 
-    /** Whether somebody who is removed has ended or can act no more; else nobody may take its place yet. */
+    /**
+     * Handles the removal of a member. Unless the member left gracefully, is fenced or is dead, it may still hold a
+     * lease, so its work must not restart elsewhere until that lease has expired.
+     */
     void onMemberRemoved(long nowNanos, Voter voter, List<DowningOutput> outputs) {
         NodeId node = voter.node();
         boolean leftGracefully = voter.phase() == Phase.EXITING && !grantor.wasUnreachableWhileExiting(node);
@@ -166,8 +178,9 @@ final class DowningDecisions {
     }
 
     /**
-     * Whether {@code survivors} need the store to strike out the others, and may ask for it. One whom a quorum is about to down could get a
-     * lease again from the rest, who need not know of that.
+     * Returns whether {@code survivors} are not a quorum by themselves and may ask the store to evict the other
+     * members. They must not ask if one of them has been declared fenced. That member is about to be downed, and could
+     * obtain a new lease from survivors that have not seen the decision.
      */
     boolean needsStoreTieBreak(SortedSet<NodeId> survivors) {
         SortedSet<NodeId> fenced = claimTracker.membersFencedByOthers(survivors);
@@ -175,14 +188,17 @@ final class DowningDecisions {
         return Collections.disjoint(survivors, fenced) && !holder.isQuorum(survivors);
     }
 
-    /** All of whom this node says that they can act no more. */
+    /** Returns the victims of this node's pending and executed decisions, all of which it declares fenced. */
     SortedSet<NodeId> decidedVictims() {
         SortedSet<NodeId> victims = new TreeSet<>(downed);
         pending.forEach(decision -> victims.addAll(decision.victims()));
         return victims;
     }
 
-    /** Somebody who is gone may have downed these: they are out, whatever becomes of them. */
+    /**
+     * Adds members that must be downed even if they are reachable, because they were evicted from the cluster record or
+     * a removed member may already have downed them.
+     */
     void inheritVictims(Collection<NodeId> nodes) {
         inheritedVictims.addAll(nodes);
     }
@@ -191,7 +207,7 @@ final class DowningDecisions {
         return inheritedVictims;
     }
 
-    /** Forgets whoever is a member no more. */
+    /** Drops the state of removed members, after inheriting any decisions that they had announced. */
     void retainMembers(Collection<NodeId> members) {
         inheritVictims(grantor.membersFencedByOthersThan(members));
         reportedFenced.retainAll(members);

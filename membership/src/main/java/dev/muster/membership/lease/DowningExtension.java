@@ -25,13 +25,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * What others may know of the downing of one actor system, and what they may tell it. Written by {@link DowningActor} alone, read by
- * anyone. Thread safe.
+ * Exposes the lease state and the downing decisions of one actor system to other components, and forwards their reports
+ * to {@link DowningActor}. Thread safe: only that actor writes the state, and any thread may read it.
  */
 public final class DowningExtension implements Extension {
     private static final Logger LOG = OneLineLogger.of(DowningExtension.class);
 
-    /** Where others are told, who may take their time: {@link DowningActor} renews the lease meanwhile. */
+    /** Runs callbacks, which may block, so that they cannot delay the lease renewals of {@link DowningActor}. */
     private final Executor callbackExecutor;
 
     private final boolean isLeaseRequired;
@@ -40,7 +40,7 @@ public final class DowningExtension implements Extension {
     private final CompletableFuture<Void> firstLease = new CompletableFuture<>();
     private final DecisionHistory decisions = new DecisionHistory();
     private final List<Consumer<Decision>> listeners = new CopyOnWriteArrayList<>();
-    /** Ends when the listeners have been told all decisions so far. */
+    /** Completes when the listeners have been notified of all decisions so far. */
     private CompletableFuture<Void> lastNotification = CompletableFuture.completedFuture(null);
 
     private volatile @Nullable ActorRef actor;
@@ -55,36 +55,38 @@ public final class DowningExtension implements Extension {
         }
     }
 
-    /** The one of {@code system}. */
     public static DowningExtension get(ActorSystem system) {
         return DowningExtensionId.INSTANCE.get(system);
     }
 
-    /** Whether nodes here need a lease to act. */
+    /** Returns whether this node needs a lease to act. It does not in a dry run or with another downing provider. */
     public boolean isLeaseRequired() {
         return isLeaseRequired;
     }
 
-    /** Whether this node may act now. */
+    /** Returns whether this node holds a valid lease or needs none. */
     public boolean mayAct() {
         return !isLeaseRequired || leaseExpiryNanos - System.nanoTime() > 0;
     }
 
-    /** For how long it may. */
+    /** Returns how long this node may continue to act, which is practically unlimited if it needs no lease. */
     public Duration remainingLeaseTime() {
         return isLeaseRequired
                 ? Duration.ofNanos(Math.max(0, leaseExpiryNanos - System.nanoTime()))
                 : Duration.ofNanos(Long.MAX_VALUE);
     }
 
-    /** Completes once this node has a lease for the first time; nobody who waits for that holds up another. */
+    /**
+     * Returns a stage that completes when this node first obtains a lease. Each caller's stage completes in a separate
+     * task, so one caller's callbacks cannot delay another's.
+     */
     public CompletionStage<Void> whenFirstLeaseGranted() {
         return firstLease.isDone()
                 ? firstLease.minimalCompletionStage()
                 : firstLease.thenRunAsync(() -> {}, callbackExecutor);
     }
 
-    /** Completes when no removed member can act any more. */
+    /** Returns a stage that completes when no member removed so far can still hold a lease. */
     public CompletionStage<Void> whenRemovedMembersFenced() {
         long remainingNanos = removedLeaseExpiryNanos - System.nanoTime();
         return remainingNanos <= 0
@@ -94,7 +96,10 @@ public final class DowningExtension implements Extension {
                         CompletableFuture.delayedExecutor(remainingNanos, TimeUnit.NANOSECONDS, callbackExecutor));
     }
 
-    /** Whoever started the process of {@code node} says that it has ended. Does nothing where Muster does not down. */
+    /**
+     * Reports, on behalf of a supervisor, that the process of {@code node} has exited. Has no effect if Muster is not
+     * the downing provider.
+     */
     public void reportProcessExit(NodeId node) {
         ActorRef current = actor;
         if (current != null) {
@@ -102,7 +107,10 @@ public final class DowningExtension implements Extension {
         }
     }
 
-    /** This node is of the cluster {@code clusterId}, of which {@code recordClient} keep a record; {@code knownRecord} is the last that was seen. */
+    /**
+     * Supplies the id of this node's cluster, the client for its cluster record, and the last record that the caller
+     * has seen.
+     */
     public void attachRecordStore(long clusterId, ClusterRecordClient recordClient, ClusterRecord knownRecord) {
         ActorRef current = actor;
         if (current != null) {
@@ -111,20 +119,23 @@ public final class DowningExtension implements Extension {
         }
     }
 
-    /** The last decisions of this node, the oldest first. */
+    /** Returns this node's most recent decisions, oldest first. */
     public List<Decision> decisions() {
         synchronized (decisions) {
             return decisions.decisions();
         }
     }
 
-    /** Calls {@code listener} with each decision from now on, in their order, on a thread that may block. */
+    /** Registers {@code listener} for all future decisions. It is called in order, on a thread that it may block. */
     public Subscription addDecisionListener(Consumer<Decision> listener) {
         listeners.add(listener);
         return () -> listeners.remove(listener);
     }
 
-    /** A listener is not ours: however long it takes and whatever it throws, nobody else waits for it but the other listeners. */
+    /**
+     * Stores the decision and notifies the listeners asynchronously. Listeners are user code, so a slow or failing one
+     * must delay nothing but the other listeners.
+     */
     void publishDecision(Decision decision) {
         synchronized (decisions) {
             decisions.add(decision);
@@ -162,7 +173,7 @@ public final class DowningExtension implements Extension {
         }
     }
 
-    /** Finds the {@link DowningExtension} of an actor system. */
+    /** Identifies the {@link DowningExtension} in Pekko's extension registry. */
     static final class DowningExtensionId extends AbstractExtensionId<DowningExtension> {
         static final DowningExtensionId INSTANCE = new DowningExtensionId();
 

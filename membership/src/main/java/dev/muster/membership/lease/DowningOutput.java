@@ -8,12 +8,15 @@ import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** What {@link DowningStateMachine} asks of its shell, to be carried out in order. */
+/**
+ * An action or notification that {@link DowningStateMachine} returns to the actor that runs it. Outputs must be handled
+ * in order.
+ */
 public sealed interface DowningOutput {
-    /** Calls the method of {@code handler} that is for this kind. */
+    /** Calls the method of {@code handler} that matches this output's type. */
     void dispatchTo(Handler handler);
 
-    /** Send {@code message} to {@code to}; it may be lost. */
+    /** Sends a message to another member. Delivery is not guaranteed. */
     record Send(NodeId to, LeaseMessage message) implements DowningOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -21,7 +24,7 @@ public sealed interface DowningOutput {
         }
     }
 
-    /** Try to connect to where {@code node} listens, and say what became of it. */
+    /** Probes the port of {@code node}. The result must be reported back to the state machine. */
     record ProbePort(NodeId node) implements DowningOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -29,7 +32,10 @@ public sealed interface DowningOutput {
         }
     }
 
-    /** This node may act until then, on its monotonic clock, and not beyond; replaces what was said before. */
+    /**
+     * Sets the time on the monotonic clock until which this node may act. It replaces the previous expiry, even if that
+     * was later.
+     */
     record LeaseExpiryChanged(long expiryNanos) implements DowningOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -37,7 +43,7 @@ public sealed interface DowningOutput {
         }
     }
 
-    /** This node has a lease, and had none before. */
+    /** Signals that this node has obtained a lease after being without one. */
     record LeaseAcquired() implements DowningOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -45,9 +51,11 @@ public sealed interface DowningOutput {
         }
     }
 
-    /** The lease of this node has ended, as these members did not grant it another: for people, who want to know why it does nothing. */
+    /**
+     * Signals that this node's lease has expired because the listed members did not grant a renewal. It is logged so
+     * that an operator can see why the node stopped serving.
+     */
     record LeaseLost(SortedSet<NodeId> missingGrantors) implements DowningOutput {
-        /** Copies the members. */
         public LeaseLost {
             missingGrantors = Collections.unmodifiableSortedSet(new TreeSet<>(missingGrantors));
         }
@@ -59,8 +67,8 @@ public sealed interface DowningOutput {
     }
 
     /**
-     * A removed member may act until then: let nothing that it hosted start elsewhere before. Later outputs of this
-     * kind add to earlier ones.
+     * Signals that a removed member may still act until {@code expiryNanos}, so nothing that it hosted may start
+     * elsewhere before then. A later output of this type does not cancel an earlier one.
      */
     record RemovedUnfenced(NodeId node, long expiryNanos) implements DowningOutput {
         @Override
@@ -69,7 +77,10 @@ public sealed interface DowningOutput {
         }
     }
 
-    /** {@code node} can act no more and is being downed: whoever watches it need not wait until it is silent for long. */
+    /**
+     * Signals that {@code node} can no longer act and is being downed, so the failure detector need not wait for it to
+     * time out.
+     */
     record Fenced(NodeId node) implements DowningOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -77,7 +88,7 @@ public sealed interface DowningOutput {
         }
     }
 
-    /** Down the victims of {@code decision}. */
+    /** Downs the victims of {@code decision} in Pekko Cluster. */
     record Down(Decision decision) implements DowningOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -85,7 +96,7 @@ public sealed interface DowningOutput {
         }
     }
 
-    /** Acquire the lease that is kept outside of the cluster, after that delay, and say whether that succeeded. */
+    /** Acquires the external lease after {@code delay}. The result must be reported back to the state machine. */
     record AcquireExternalLease(Duration delay) implements DowningOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -93,7 +104,7 @@ public sealed interface DowningOutput {
         }
     }
 
-    /** Ask the store what it keeps of this cluster. */
+    /** Reads the cluster record from the store. */
     record ReadRecord() implements DowningOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -101,7 +112,7 @@ public sealed interface DowningOutput {
         }
     }
 
-    /** Have the store replace what it keeps. */
+    /** Replaces the cluster record in the store by compare-and-set. */
     record WriteRecord(ClusterRecord next) implements DowningOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -109,7 +120,7 @@ public sealed interface DowningOutput {
         }
     }
 
-    /** Release that lease. */
+    /** Releases the external lease. */
     record ReleaseExternalLease() implements DowningOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -117,7 +128,7 @@ public sealed interface DowningOutput {
         }
     }
 
-    /** One method per kind of output, so a shell that forgets one does not compile. */
+    /** Has one method per output type, so that an implementation that misses a type does not compile. */
     interface Handler {
         void onSend(Send output);
 

@@ -1,31 +1,44 @@
 package dev.muster.membership.lease;
 
-/** The rules of {@link DowningStateMachine}, each of which a simulation may switch off to see what it is for. A running node keeps all. */
+/**
+ * The rules of {@link DowningStateMachine} that a simulation can disable. Disabling one plants a bug on purpose, and a
+ * test then checks that the simulation detects it. The affected branches are marked with the comment "Planted bug
+ * (simulation only)". A production node always has every rule enabled.
+ */
 public enum DowningRule {
-    /** Nobody is downed before the same members have been unreachable for a while. */
+    /**
+     * A member is downed as unreachable only after the set of unreachable members has been stable for
+     * {@code stable-after}.
+     */
     STABLE_PERIOD,
-    /** Of two equal sides only one is a quorum. */
+    /** At most one of two equal sides is a quorum. */
     ONE_HALF_WINS,
-    /** A lease runs from when it was asked for, not from when it was granted. */
+    /** A lease runs from the time at which the renewal was sent, not from the time at which it was granted. */
     LEASE_FROM_SENDING,
-    /** Who is down counts until it is removed, as others may not have heard of it. */
+    /**
+     * A downed member counts toward quorums until it is removed, because other nodes may not have learned of the
+     * downing.
+     */
     DOWN_STILL_COUNTS,
-    /** Who joined and has ended before it was up does not count. */
+    /** A member that died before it became up does not count against a quorum. */
     FAILED_JOINERS_DO_NOT_COUNT,
-    /** Who became up counts only once the store has it recorded. */
+    /** A member that has become up counts toward a quorum only once it is in the cluster record. */
     RECORDED_VOTERS,
-    /** Half of the voters go on without the others only once the store has struck these out. */
+    /** Half of the voters continue on their own only after they have evicted the other half from the cluster record. */
     STORE_BREAKS_TIES,
-    /** An accused member is downed only once it can hold no lease. */
+    /** An unreachable member is downed only after its lease has expired. */
     LEASE_BEFORE_REMOVAL,
-    /** Only a refused connection proves a death, not one that nobody answers. */
+    /** Only a refused connection proves that a process has exited; a timeout does not. */
     SILENCE_IS_NO_PROOF,
-    /** A dead member, too, is downed by a quorum only. */
+    /** Even a dead member is downed only with the agreement of a quorum. */
     QUORUM_FOR_THE_DEAD,
-    /** Victims are named in one order, whatever the order in which they were noticed. */
+    /** A decision lists its victims in sorted order, regardless of the order in which they were detected. */
     SORTED_VICTIMS,
-    /** Whoever gets no quorum from the members that it has asked asks the others, too. */
+    /** A renewal that gets no quorum from its first recipients is also sent to the remaining members. */
     ASK_THE_REST,
-    /** Small clusters send each renewal to all. Without this, simulations of few nodes try what large clusters do. */
+    /**
+     * A small cluster sends every renewal to all members. Disabling this rule is safe, and lets small simulations
+     * exercise the behavior of large clusters.
+     */
     SMALL_CLUSTERS_ASK_ALL
 }

@@ -5,17 +5,19 @@ import dev.muster.membership.downing.Strategy;
 import java.time.Duration;
 
 /**
- * How carefully members are downed. The same on every node.
+ * The strategy and timing of downing, which must be the same on every node.
  *
- * @param strategy which side of a split goes on. Default {@link KeepMajority}
- * @param stableAfter how long the same members must have been unreachable before they are downed; longer than gossip takes to
- *     reach everybody. Not negative. Default 1 s local, 2 s lan, 5 s wan
- * @param lease how long a node may act on the word of a quorum: the longest pause that costs it nothing, and the least time until
- *     a silent node is replaced. 100 ms to 10 min; renewed six times as often. Default 3 s local and lan, 10 s wan
- * @param guard what is added to that before a member is replaced, for clocks that differ in speed and events that are late. A hundredth of {@code lease} to all of it. Default 300 ms local, 500 ms lan, 1 s wan
- * @param giveUpAfter how long a node that belongs to the losing side waits for the others, without a lease and so harmless, before
- *     it downs itself. Zero where what it hosts does not ask for the lease: then it must stop at once. Default 5 s local, 20 s lan,
- *     60 s wan
+ * @param strategy determines which side of a partition survives. The default is {@link KeepMajority}
+ * @param stableAfter how long the same members must be unreachable before they are downed. It must not be negative and
+ *     should exceed the time that gossip takes to reach all members. The default is 1 s (local), 2 s (lan) or 5 s (wan)
+ * @param lease how long a node may act after it sends a renewal that a quorum grants. This bounds the pause that a node
+ *     can tolerate, and is the minimum time until an unresponsive node is replaced. The range is 100 ms to 10 min, and
+ *     a node renews six times per period. The default is 3 s (local, lan) or 10 s (wan)
+ * @param guard the extra wait before a member is replaced, which allows for clock drift and late events. The range is
+ *     1% to 100% of {@code lease}. The default is 300 ms (local), 500 ms (lan) or 1 s (wan)
+ * @param giveUpAfter how long a node on the losing side waits for the partition to heal before it downs itself. Waiting
+ *     is safe because the node has no lease. The value is zero if the node hosts actors that do not check the lease,
+ *     since it must then stop at once. The default is 5 s (local), 20 s (lan) or 60 s (wan)
  */
 public record DowningSettings(
         Strategy strategy, Duration stableAfter, Duration lease, Duration guard, Duration giveUpAfter) {
@@ -24,7 +26,7 @@ public record DowningSettings(
     private static final int MAX_LEASE_TO_GUARD_RATIO = 100;
     private static final int RENEWALS_PER_LEASE = 6;
 
-    /** Checks each value and that the guard covers some drift. */
+    /** Validates the ranges, including that the guard is large enough to cover some clock drift. */
     public DowningSettings {
         requireNotNegative("stableAfter", stableAfter);
         requireNotNegative("giveUpAfter", giveUpAfter);
@@ -38,12 +40,15 @@ public record DowningSettings(
         }
     }
 
-    /** Whether the store's record of the cluster says who counts: only where all members do. */
+    /**
+     * Returns whether quorums are also counted against the cluster record in the store. This applies only to
+     * {@code keep-majority} without a role, where every member is a voter.
+     */
     public boolean usesClusterRecord() {
         return strategy instanceof KeepMajority majority && majority.role().isEmpty();
     }
 
-    /** For nodes on one local network. */
+    /** Returns the defaults of the {@code lan} profile. */
     public static DowningSettings lan() {
         return new DowningSettings(
                 new KeepMajority(""),
@@ -53,7 +58,6 @@ public record DowningSettings(
                 Duration.ofSeconds(20));
     }
 
-    /** How often the lease is renewed. */
     Duration renewInterval() {
         return lease.dividedBy(RENEWALS_PER_LEASE);
     }

@@ -21,23 +21,32 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Decides who is out, and whether this node may act. Not thread safe: an actor owns it.
+ * The state machine that maintains this node's lease and decides which members to down. Each input method returns the
+ * outputs to perform. Not thread safe; {@link DowningActor} owns it.
  *
- * <p>Each node holds a <i>lease</i> from a quorum of the members, and does nothing for an entity without one. Who is to be downed is
- * first <i>claimed</i>: whoever goes along with the claim grants that member no more leases, and says how long the
- * last one may still be valid. Once a quorum has no lease of it left, the member can act no more, and is downed. So
- * nothing has to be waited for after its removal.
+ * <p>Each node holds a <i>lease</i> from a quorum of the members, and does no work for an entity without one. To down a
+ * member, a node first sends a <i>claim</i> on it. A voter that accepts the claim grants that member no more leases and
+ * reports how long its last grant may remain valid. Once the grants of a quorum have expired, the member is
+ * <i>fenced</i>: it can no longer act. The node announces this, and downs the member when a quorum has acknowledged the
+ * announcement. No removal margin is needed afterward.
  *
  * <pre>{@code
- *   accused by those who watch it ---- the same for a while, and this side goes on ----> ACCUSED ---.
- *                                                                                                   | a quorum has
- *   its port refuses connections, or its supervisor says that it ended ----------------> DEAD ------| no lease of it
- *                                                                                                   v
- *                                                                       removed <---- Pekko ---- CLEARED, downed
+ * unreachable for stable-after, and this side survives --> UNREACHABLE --.
+ *                                                                        | the grants of a
+ * port refuses connections ------------------------------> DEAD ---------| quorum have
+ *                                                                        | expired
+ * supervisor or file lock reports the exit --------------> EXIT_REPORTED |
+ *                                                                        v
+ *            removed by Pekko <-- downed <-- a quorum acknowledges -- FENCED
  * }</pre>
  *
- * <p>Why no two nodes act for one entity is argued in docs/internals/split-brain.md. In short: a lease needs a quorum, a claim needs one, and
- * any two share a member, which does not grant what it has agreed to refuse.
+ * <p>{@link LeaseHolder} and {@link RenewalScheduler} obtain this node's lease, and {@link LeaseGrantor} votes on the
+ * renewals of other nodes. {@link DowningCandidates} selects the members to claim, {@link ClaimTracker} collects the
+ * votes on those claims, and {@link DowningDecisions} downs the members. {@link RecordedVoters} and
+ * {@link ClusterRecordUpdater} handle the cluster record in the store, which breaks ties.
+ *
+ * <p>The safety argument is in docs/internals/split-brain.md. In short, both a lease and a claim need a quorum, any two
+ * quorums share a voter, and that voter grants no lease after it has accepted the claim.
  */
 @Pure
 public final class DowningStateMachine {
@@ -63,12 +72,14 @@ public final class DowningStateMachine {
     private boolean hadLease;
     private boolean hasDownedSelf;
 
-    /** The node {@code self}, which has just started and is no member yet. */
+    /** Creates the state machine of a node that has just started and is not a member yet. */
     public DowningStateMachine(NodeId self, DowningSettings settings, long nowNanos) {
         this(self, settings, nowNanos, EnumSet.noneOf(DowningRule.class));
     }
 
-    /** With some rules switched off, for simulations. */
+    /**
+     * Creates a state machine with the given rules disabled. This plants bugs on purpose and is for simulations only.
+     */
     public DowningStateMachine(NodeId self, DowningSettings settings, long nowNanos, Set<DowningRule> disabledRules) {
         this.self = self;
         this.settings = settings;
@@ -92,12 +103,14 @@ public final class DowningStateMachine {
         this.publishedExpiryNanos = nowNanos;
     }
 
-    /** Time has passed. To be called several times in each sixth of a lease. */
+    /**
+     * Runs the work that is due. Call this several times per renewal interval, which is a sixth of the lease period.
+     */
     public List<DowningOutput> tick(long nowNanos) {
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** This is what is seen now. To be called with each change, in order. */
+    /** Updates this node's view of the cluster. Call this for every change, in order. */
     public List<DowningOutput> onViewChanged(long nowNanos, Picture next) {
         List<DowningOutput> outputs = new ArrayList<>();
         Picture previous = picture;
@@ -122,8 +135,11 @@ public final class DowningStateMachine {
     }
 
     /**
-     * What the store keeps for the cluster's name, as it answers. If that is another cluster, this one has lost its place; or had none, as it was
-     * formed by nodes that know no record, and takes the place of one that is gone.
+     * Handles the cluster record that the store returned for a read or a write.
+     *
+     * <p>If the record belongs to another cluster of the same name and this cluster was recorded before, this cluster
+     * has been replaced and the node downs itself. If this cluster was never recorded, because nodes without record
+     * support formed it, it takes over the record once at least half of the recorded voters have been restarted.
      */
     public List<DowningOutput> onStoreReply(long nowNanos, ClusterRecord storedRecord) {
         List<DowningOutput> outputs = new ArrayList<>();
@@ -144,13 +160,16 @@ public final class DowningStateMachine {
         return advance(nowNanos, outputs);
     }
 
-    /** The store has not answered. What was to be written may have been, or may still be. */
+    /**
+     * Handles a store request that failed or timed out. If it was a write, it may have been applied, or may still be
+     * applied later.
+     */
     public List<DowningOutput> onStoreFailure(long nowNanos) {
         recordUpdater.onRequestCompleted();
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** A member says something. */
+    /** Handles a message from another node. Messages from nodes that are down or are not members are ignored. */
     public List<DowningOutput> receive(long nowNanos, NodeId from, LeaseMessage message) {
         List<DowningOutput> outputs = new ArrayList<>();
         if (picture.census().isIn(from)) {
@@ -170,8 +189,9 @@ public final class DowningStateMachine {
         return advance(nowNanos, outputs);
     }
 
-    /** What became of {@link DowningOutput.ProbePort}. */
+    /** Handles the result of a {@link DowningOutput.ProbePort}. */
     public List<DowningOutput> onPortProbed(long nowNanos, NodeId node, PortStatus portStatus) {
+        // Planted bug (simulation only): with the rule disabled, a timeout counts as proof that the process has exited.
         boolean provesExit = portStatus == PortStatus.REFUSED
                 || (portStatus == PortStatus.INCONCLUSIVE && disabledRules.contains(DowningRule.SILENCE_IS_NO_PROOF));
         deadMembers.onProbeResult(nowNanos, node, provesExit ? PortStatus.REFUSED : portStatus);
@@ -182,15 +202,19 @@ public final class DowningStateMachine {
         return advance(nowNanos, outputs);
     }
 
-    /** A connection to where {@code node} listens has ended. That proves nothing, but is the first that is seen of its end. */
+    /**
+     * Handles the closing of a liveness connection to {@code node}. This proves nothing, but it is the earliest sign of
+     * a process exit, so it triggers a port probe.
+     */
     public List<DowningOutput> onConnectionClosed(long nowNanos, NodeId node) {
         deadMembers.onConnectionClosed(nowNanos, node);
         return advance(nowNanos, new ArrayList<>());
     }
 
     /**
-     * To whom this node should hold a connection, so as to see it end: to all members, if it is among the first who would down them;
-     * the others need not know so soon. Whoever exits is expected to end.
+     * Returns the members to which this node should keep a liveness connection. Only the first few members in the
+     * downing order need to detect exits that quickly, so the set is empty on all other nodes. Exiting members are
+     * omitted because their exit is expected.
      */
     public SortedSet<NodeId> livenessConnectionTargets() {
         if (!candidates.isFirstResponder(picture.census())) {
@@ -201,25 +225,33 @@ public final class DowningStateMachine {
         return targets;
     }
 
-    /** Whoever started the process of {@code node} says that it has ended. To be called only by one who knows. */
+    /**
+     * Handles a report, from a supervisor or a file lock, that the process of {@code node} has exited. The report is
+     * trusted without a check, so the caller must be certain.
+     */
     public List<DowningOutput> onProcessExitReported(long nowNanos, NodeId node) {
         deadMembers.markExitReported(node);
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** {@code quarantiningMember} says that it has quarantined this node, as it does with whomever it has removed: it will not hear this node again. */
+    /**
+     * Handles the notice that a member has quarantined this node, as Pekko does with every node that it has removed.
+     * That member will never accept messages from this node again.
+     */
     public List<DowningOutput> onQuarantined(long nowNanos, NodeId quarantiningMember) {
         holder.onQuarantinedBy(quarantiningMember);
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** The lease outside of the cluster was acquired. */
     public List<DowningOutput> onExternalLeaseAcquired(long nowNanos) {
         externalLease.onAcquired(nowNanos);
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** The lease outside of the cluster is held by another, or could not be acquired: this side ends. */
+    /**
+     * Handles a failure to acquire the external lease, whether another node holds it or the request failed. This whole
+     * side is downed.
+     */
     public List<DowningOutput> onExternalLeaseDenied(long nowNanos) {
         externalLease.onDenied();
         List<DowningOutput> outputs = new ArrayList<>();
@@ -232,7 +264,10 @@ public final class DowningStateMachine {
         return advance(nowNanos, outputs);
     }
 
-    /** The machine was suspended, and {@code nowNanos} does not count that time: nobody knows how old this node's lease is. */
+    /**
+     * Drops the lease after the machine was suspended. The monotonic clock did not advance during the suspension, so
+     * the age of the lease is unknown.
+     */
     public List<DowningOutput> onMachineSuspended(long nowNanos) {
         holder.dropLease(nowNanos);
         renewals.requestImmediateRenewal();
@@ -240,8 +275,8 @@ public final class DowningStateMachine {
     }
 
     /**
-     * Whether this machine has decided to down somebody who is a member and not missing, so that it is not the one who decides: as in a
-     * dry run.
+     * Returns whether this state machine has decided to down a member although all members are now reachable and alive.
+     * This happens in a dry run, where decisions are not carried out.
      */
     public boolean hasObsoleteDecision() {
         boolean hasDecided = hasDownedSelf || !decisions.decidedVictims().isEmpty();
@@ -250,7 +285,10 @@ public final class DowningStateMachine {
                 && deadMembers.findDeadMembers(picture.census()).isEmpty();
     }
 
-    /** One that has decided nothing yet, to take the place of this one; the members go on hearing it. */
+    /**
+     * Creates a state machine with no decisions to replace this one in a dry run. It continues the renewal numbers so
+     * that other members do not discard its renewals as stale.
+     */
     public DowningStateMachine createReplacement(long nowNanos) {
         DowningStateMachine next = new DowningStateMachine(self, settings, nowNanos, disabledRules);
         next.renewalNumber = renewalNumber;
@@ -323,7 +361,7 @@ public final class DowningStateMachine {
             renewals.sendDeferredIfNoQuorum(nowNanos, outputs);
             recordUpdater.evictClaimedMembersIfTied(nowNanos, picture.census(), claimTracker, decisions, outputs);
             if (recordedVoters.hasNoVotersLeft(picture.census())) {
-                holder.dropLease(nowNanos); // others may form the next cluster as soon as nobody is recorded
+                holder.dropLease(nowNanos); // Another cluster may form as soon as the record has no voters.
             }
             recordUpdater.syncRecord(nowNanos, picture.census(), holder.hasLease(nowNanos), outputs);
             decideReadyClaims(nowNanos, outputs);
@@ -340,7 +378,10 @@ public final class DowningStateMachine {
         return outputs;
     }
 
-    /** Tells once that this node may act, and once that it may not. An exiting node has handed over everything, and needs no lease. */
+    /**
+     * Emits one output when this node gains a lease and one when it loses it. The loss is not reported for an exiting
+     * node, which has handed off its work and needs no lease.
+     */
     private void reportLeaseTransition(long nowNanos, List<DowningOutput> outputs) {
         boolean hasLease = holder.hasLease(nowNanos);
         if (hasLease && !hadLease) {
@@ -367,7 +408,10 @@ public final class DowningStateMachine {
         announceDecision(nowNanos, Decision.Ground.SPLIT, unreachable, outputs);
     }
 
-    /** The victims can act no more. A quorum has to know that before Pekko does. */
+    /**
+     * Records a decision to down members that can no longer act, and announces it in a renewal. A quorum must
+     * acknowledge the decision before it is passed to Pekko.
+     */
     private void announceDecision(
             long nowNanos, Decision.Ground ground, List<NodeId> victims, List<DowningOutput> outputs) {
         if (victims.isEmpty()
@@ -381,7 +425,7 @@ public final class DowningStateMachine {
         sendRenewal(nowNanos, outputs);
     }
 
-    /** This node ends, and names the others on its side that end, too. */
+    /** Downs this node, along with any other members in {@code thisSide}. */
     private void downSelf(long nowNanos, Decision.Ground ground, List<NodeId> thisSide, List<DowningOutput> outputs) {
         hasDownedSelf = true;
         holder.dropLease(nowNanos);
@@ -399,7 +443,7 @@ public final class DowningStateMachine {
         recordUpdater.retainMembers(members);
     }
 
-    /** Whether this node may act. */
+    /** Returns whether this node holds a valid lease and may therefore act. */
     public boolean hasLease(long nowNanos) {
         return holder.hasLease(nowNanos);
     }

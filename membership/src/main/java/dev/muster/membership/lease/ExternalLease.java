@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** The lease that is kept outside of the cluster, for {@link LeaseMajority}; other strategies need none. Not thread safe. */
+/**
+ * Tracks the lease that the {@link LeaseMajority} strategy acquires from a service outside the cluster. With any other
+ * strategy, it permits every decision. Not thread safe.
+ */
 final class ExternalLease {
     private final @Nullable LeaseMajority leaseStrategy;
     private State state = State.IDLE;
@@ -25,7 +28,10 @@ final class ExternalLease {
         this.leaseStrategy = strategy instanceof LeaseMajority leaseMajority ? leaseMajority : null;
     }
 
-    /** Whether this side may down others now; asks for the lease if that is not known. */
+    /**
+     * Returns whether this side may down other members now. Requests the external lease if it is needed and has not
+     * been requested yet.
+     */
     boolean checkOrAcquire(long nowNanos, Census census, SortedSet<NodeId> victims, List<DowningOutput> outputs) {
         if (leaseStrategy == null) {
             return true;
@@ -47,7 +53,7 @@ final class ExternalLease {
         state = State.IDLE;
     }
 
-    /** Lets go of the lease once nobody has been missing for long enough. */
+    /** Releases the lease once no member has been unreachable for {@code release-after}. */
     void tick(long nowNanos, boolean hasUnreachableMembers, List<DowningOutput> outputs) {
         if (hasUnreachableMembers) {
             lastNeededNanos = nowNanos;

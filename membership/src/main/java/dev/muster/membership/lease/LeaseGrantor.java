@@ -16,9 +16,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * This node as one that grants leases. It answers renewals, and grants no lease to a member that somebody is about to
- * down, if it agrees with that claim. A claim ends when its author takes it back or has been removed, and never by time, so that whoever
- * downs a member can rely on it. Not thread safe.
+ * Implements the voter's side of the lease protocol. It answers each renewal with a vote, and grants no lease to a
+ * member once it has accepted a claim on that member.
+ *
+ * <p>An accepted claim never times out. It ends only when the claimant withdraws it or is removed, so that the claimant
+ * can rely on it when it downs the member. Not thread safe.
  */
 final class LeaseGrantor {
     private final NodeId self;
@@ -30,10 +32,13 @@ final class LeaseGrantor {
     private final SortedMap<NodeId, AcceptedClaims> claimsByClaimant = new TreeMap<>();
     private long votersChangedNanos;
 
-    /** The newest renewal of a node, and what of its claims this node goes along with. */
+    /** A node's latest renewal, and those of its claims that this node has accepted. */
     private record AcceptedClaims(LeaseMessage.Renew renewal, SortedMap<NodeId, Claim.Kind> kinds) {}
 
-    /** A lease has certainly ended {@code grantDurationNanos} after its grant, even where clocks differ in speed. */
+    /**
+     * Creates a grantor that treats a lease as expired {@code grantDurationNanos} after granting it. That duration must
+     * include the guard for clock drift.
+     */
     LeaseGrantor(
             NodeId self,
             DeadMemberTracker deadMembers,
@@ -47,7 +52,7 @@ final class LeaseGrantor {
         this.votersChangedNanos = nowNanos;
     }
 
-    /** This is what is seen now, and what was before. */
+    /** Notes whether the set of voters has changed, and which exiting members have become unreachable. */
     void onViewChanged(long nowNanos, Picture last, Picture next) {
         if (!last.census().established().equals(next.census().established())) {
             votersChangedNanos = nowNanos;
@@ -59,7 +64,10 @@ final class LeaseGrantor {
         }
     }
 
-    /** Others may still act on grants of members that no longer count, so this is a change of the voters, too. */
+    /**
+     * Notes that the set of voters has changed. This restarts the wait for every member's lease, because nodes may
+     * still be acting on grants from members that no longer count.
+     */
     void onVotersChanged(long nowNanos) {
         votersChangedNanos = nowNanos;
     }
@@ -68,18 +76,22 @@ final class LeaseGrantor {
         return census.find(node).filter(voter -> voter.phase() == Phase.EXITING).isPresent();
     }
 
-    /** How long after its grant a lease has certainly ended. */
+    /** Returns the time after which a granted lease has certainly expired: the lease period plus the guard. */
     long grantDurationNanos() {
         return grantDurationNanos;
     }
 
-    /** Whether {@code node} exits and was not reached: Pekko removes it without asking, so it must not act much longer. */
+    /**
+     * Returns whether {@code node} was reported as unreachable while it was exiting. Pekko removes such a member
+     * without a downing decision, so it is granted no more leases.
+     */
     boolean wasUnreachableWhileExiting(NodeId node) {
         return unreachableExiting.contains(node);
     }
 
     /**
-     * Answers a renewal of {@code from}, unless it is an old one. The members in {@code inheritedVictims} are about to be downed.
+     * Votes on a renewal, unless it is a duplicate or out of date. The members in {@code inheritedVictims} are about to
+     * be downed and get no lease.
      */
     void onRenewal(
             long nowNanos,
@@ -94,14 +106,19 @@ final class LeaseGrantor {
         }
     }
 
-    /** The death of {@code node} is now known here, so whoever claims it gets a second answer. */
+    /**
+     * Sends a second vote to every node that claims {@code node} as dead, now that this node has confirmed the death.
+     */
     void onDeathConfirmed(
             long nowNanos, NodeId node, Collection<NodeId> inheritedVictims, List<DowningOutput> outputs) {
         renewalsClaimingDead(node)
                 .forEach((from, renewal) -> sendVote(nowNanos, from, renewal, inheritedVictims, outputs));
     }
 
-    /** A member that is about to be downed may take back claims, but makes no new ones. */
+    /**
+     * Votes on the lease request and on each claim in the renewal. A sender that is about to be downed may keep or
+     * withdraw its existing claims, but its new claims are rejected.
+     */
     private void sendVote(
             long nowNanos,
             NodeId from,
@@ -143,7 +160,10 @@ final class LeaseGrantor {
                         recordedVoters.record().revision())));
     }
 
-    /** A death is believed only by who finds the same. */
+    /**
+     * Accepts a claim that a member's port is closed only if this node has proof of the death too, and otherwise starts
+     * a probe. All other claims are accepted without a check.
+     */
     private boolean acceptsClaim(long nowNanos, Claim claim, List<DowningOutput> outputs) {
         if (claim.kind() != Claim.Kind.DEAD || deadMembers.isDead(claim.node())) {
             return true;
@@ -160,8 +180,8 @@ final class LeaseGrantor {
     }
 
     /**
-     * For how long {@code node} may still act on a lease that this node granted. A change of the voters counts as a grant to all, as
-     * former voters may have granted leases just before it.
+     * Returns how long {@code node} may still act on a lease that this node granted. A change of voters counts as a
+     * grant to every member, because former voters may have granted leases just before the change.
      */
     long remainingLeaseNanos(long nowNanos, NodeId node) {
         long grantNanos = lastGrantNanos.getOrDefault(node, votersChangedNanos);
@@ -169,18 +189,17 @@ final class LeaseGrantor {
         return deadMembers.isDead(node) ? 0 : Math.max(0, last + grantDurationNanos - nowNanos);
     }
 
-    /** This node itself claims these. */
+    /** Records this node's own claims, which bind it as a voter just like those of other nodes. */
     void setOwnClaims(LeaseMessage.Renew renewal, SortedMap<NodeId, Claim.Kind> kinds) {
         claimsByClaimant.put(self, new AcceptedClaims(renewal, new TreeMap<>(kinds)));
     }
 
-    /** What this node goes along with of what {@code claimant} claims. */
     private SortedMap<NodeId, Claim.Kind> acceptedClaimsFrom(NodeId claimant) {
         AcceptedClaims previous = claimsByClaimant.get(claimant);
         return previous == null ? Collections.emptySortedMap() : previous.kinds();
     }
 
-    /** The newest renewals that claim {@code node} to be dead, by sender. */
+    /** Returns, by sender, the latest renewals that claim {@code node} as dead. */
     private SortedMap<NodeId, LeaseMessage.Renew> renewalsClaimingDead(NodeId node) {
         SortedMap<NodeId, LeaseMessage.Renew> renewals = new TreeMap<>();
         claimsByClaimant.forEach((claimant, claims) -> {
@@ -191,18 +210,21 @@ final class LeaseGrantor {
         return renewals;
     }
 
-    /** Whether this node has agreed to grant {@code node} nothing. */
+    /** Returns whether this node has made or accepted a claim on {@code node}, and so must not grant it a lease. */
     boolean hasAcceptedClaimOn(NodeId node) {
         return claimsByClaimant.values().stream()
                 .anyMatch(claims -> claims.kinds().containsKey(node));
     }
 
-    /** Members that, as somebody says, can act no more and are downed as soon as a quorum knows. */
+    /**
+     * Returns the members that some node has declared fenced. They are downed as soon as a quorum has acknowledged
+     * that.
+     */
     SortedSet<NodeId> fencedMembers() {
         return membersFencedByOthersThan(List.of());
     }
 
-    /** The same, as far as somebody other than {@code excludedClaimants} says so. */
+    /** Returns the members that a node outside {@code excludedClaimants} has declared fenced. */
     SortedSet<NodeId> membersFencedByOthersThan(Collection<NodeId> excludedClaimants) {
         SortedSet<NodeId> fenced = new TreeSet<>();
         claimsByClaimant.forEach((claimant, claims) -> claims.kinds().forEach((node, kind) -> {
@@ -213,7 +235,6 @@ final class LeaseGrantor {
         return fenced;
     }
 
-    /** Forgets whoever is a member no more. */
     void retainMembers(Collection<NodeId> members) {
         lastGrantNanos.keySet().retainAll(members);
         claimsByClaimant.keySet().retainAll(members);

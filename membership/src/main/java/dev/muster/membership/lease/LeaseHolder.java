@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * This node as one that needs a lease to act: whether a quorum grants it one, and when it has to end for lack of one.
- * Not thread safe.
+ * Implements the holder's side of the lease protocol. It counts the grants for this node's renewals, extends the lease
+ * when they form a quorum, and determines when the node must down itself for lack of a lease. Not thread safe.
  */
 final class LeaseHolder {
     private final NodeId self;
@@ -44,7 +44,10 @@ final class LeaseHolder {
         this.selfDowningTimer = new SelfDowningTimer(settings, nowNanos);
     }
 
-    /** These are the members now. To be followed by {@link #updateLease} once it is known why former members are gone. */
+    /**
+     * Updates the membership. The caller must then exempt the members that left gracefully and call
+     * {@link #updateLease(long)}.
+     */
     void onViewChanged(long nowNanos, Census census) {
         jointQuorum.onViewChanged(census);
         if (lease.isValid(nowNanos)) {
@@ -52,14 +55,20 @@ final class LeaseHolder {
         }
     }
 
-    /** This member cannot have decided against this node. */
+    /**
+     * Stops counting {@code node} in past memberships, because it cannot have taken part in a decision to down this
+     * node.
+     */
     void exemptFromPastQuorums(NodeId node) {
         jointQuorum.exemptFromPastQuorums(node);
     }
 
     /**
-     * The members in {@code dead} have ended, those in {@code living} have not. Returns whether some of the dead stop
-     * counting now.
+     * Handles members that are proven dead, provided that this node holds a lease. They are exempted from past
+     * memberships. If the living members are not a quorum, dead members that never became up also stop counting in the
+     * current one.
+     *
+     * @return whether the current set of voters changed
      */
     boolean excludeDeadMembers(long nowNanos, SortedSet<NodeId> dead, SortedSet<NodeId> living) {
         boolean isChanged = false;
@@ -73,29 +82,30 @@ final class LeaseHolder {
         return isChanged;
     }
 
-    /** This member will never grant this node anything again. */
+    /** Records that {@code node} has quarantined this node and will never grant it a lease again. */
     void onQuarantinedBy(NodeId node) {
         jointQuorum.onQuarantinedBy(node);
     }
 
-    /** Whether these are a quorum. */
+    /** Returns whether {@code side} is a joint quorum, as defined by {@link JointQuorum}. */
     boolean isQuorum(SortedSet<NodeId> side) {
         return jointQuorum.isQuorum(side);
     }
 
-    /** The renewal {@code renewalNumber} is sent. */
     void onRenewalSent(long nowNanos, long renewalNumber) {
         lease.onRenewalSent(nowNanos, renewalNumber, self);
         evaluateRenewal(nowNanos, renewalNumber);
     }
 
-    /** {@code voter} has granted the renewal {@code renewalNumber}. */
     void onGrant(long nowNanos, long renewalNumber, NodeId voter) {
         lease.onGrant(renewalNumber, voter);
         evaluateRenewal(nowNanos, renewalNumber);
     }
 
-    /** A node that does not count yet gets no lease, but learns from the quorum that the others know it. */
+    /**
+     * A node that is not a voter yet gets no lease. A quorum of grants still shows that the other members recognize it,
+     * which resets its self-downing timer.
+     */
     private void evaluateRenewal(long nowNanos, long renewalNumber) {
         if (jointQuorum.isSelfVoter()) {
             updateLease(nowNanos);
@@ -105,9 +115,11 @@ final class LeaseHolder {
         }
     }
 
-    /** Looks whether there is a lease now. */
+    /** Extends the lease if a quorum has granted one of the pending renewals. */
     void updateLease(long nowNanos) {
         if (jointQuorum.isSelfVoter() && lease.extendFromNewestQuorum(jointQuorum::isQuorum)) {
+            // Planted bug (simulation only): with the rule disabled, the lease runs from the grant and can outlast the
+            // voters' wait.
             if (disabledRules.contains(DowningRule.LEASE_FROM_SENDING)) {
                 lease.extendUntil(nowNanos + leaseDurationNanos);
             }
@@ -121,19 +133,20 @@ final class LeaseHolder {
         return lease.isValid(nowNanos);
     }
 
-    /** Until when it has a lease, or had one. */
+    /** Returns the time at which the lease expires or expired. */
     long expiryNanos() {
         return lease.expiryNanos();
     }
 
-    /** Which of {@code members} have granted nothing since the last lease. */
+    /** Returns the subset of {@code members} that has granted no renewal since the last successful one. */
     SortedSet<NodeId> membersWithoutGrant(SortedSet<NodeId> members) {
         return Split.without(members, lease.grantors());
     }
 
     /**
-     * Why this node has to end, if it has to. A node that a quorum has removed can hold no lease: one that seems valid
-     * is left over from before the machine was suspended.
+     * Returns the reason why this node must down itself, if there is one. Quarantine is checked before the lease: a
+     * node that a quorum has removed cannot hold a lease, so one that appears valid is left over from before the
+     * machine was suspended.
      */
     Optional<Decision.Ground> findSelfDowningReason(long nowNanos, Judgement judgement) {
         if (jointQuorum.isQuorumLostToQuarantine()) {
@@ -151,14 +164,13 @@ final class LeaseHolder {
         return hasTimedOut ? Optional.of(ground) : Optional.empty();
     }
 
-    /** This node acts no more. */
     void dropLease(long nowNanos) {
         lease.drop(nowNanos);
     }
 
     /**
-     * The lease of this node. It runs from when the renewal that a quorum has granted was <i>sent</i>, so that it ends
-     * here before it ends for those who granted it. Not thread safe.
+     * This node's lease and its pending renewals. A lease runs from the time at which the renewal was <i>sent</i>, so
+     * it expires here before it expires for the voters that granted it. Not thread safe.
      */
     static final class OwnLease {
         private static final int MAX_PENDING_RENEWALS = 16;
@@ -167,7 +179,10 @@ final class LeaseHolder {
         private final Deque<PendingRenewal> pendingRenewals = new ArrayDeque<>();
         private long expiryNanos;
 
-        /** A renewal, and who has granted it. */
+        /**
+         * A renewal and the voters that have granted it so far. The simulation's state digest finds {@code sentNanos}
+         * by name.
+         */
         private record PendingRenewal(long renewalNumber, long sentNanos, SortedSet<NodeId> grantors) {}
 
         OwnLease(long leaseDurationNanos, long nowNanos) {
@@ -175,7 +190,10 @@ final class LeaseHolder {
             this.expiryNanos = nowNanos;
         }
 
-        /** A renewal is sent; {@code self} grants it. The oldest of too many is given up. */
+        /**
+         * Adds a pending renewal, which this node grants to itself. Abandons the oldest renewal if too many are
+         * pending.
+         */
         void onRenewalSent(long nowNanos, long renewalNumber, NodeId self) {
             SortedSet<NodeId> grantors = new TreeSet<>();
             grantors.add(self);
@@ -185,7 +203,6 @@ final class LeaseHolder {
             }
         }
 
-        /** Somebody grants a renewal. */
         void onGrant(long renewalNumber, NodeId voter) {
             for (PendingRenewal renewal : pendingRenewals) {
                 if (renewal.renewalNumber() == renewalNumber) {
@@ -194,7 +211,7 @@ final class LeaseHolder {
             }
         }
 
-        /** Whether a quorum has granted that renewal in time for a lease. */
+        /** Returns whether a quorum has granted the given renewal and a lease based on it would still be valid. */
         boolean isGrantedByQuorum(long nowNanos, long renewalNumber, Predicate<SortedSet<NodeId>> isQuorum) {
             return pendingRenewals.stream()
                     .anyMatch(renewal -> renewal.renewalNumber() == renewalNumber
@@ -202,7 +219,10 @@ final class LeaseHolder {
                             && isQuorum.test(renewal.grantors()));
         }
 
-        /** Takes the newest renewal that has a quorum, if one has; older ones are of no use then. */
+        /**
+         * Extends the lease from the newest renewal that a quorum has granted, and discards that renewal and all older
+         * ones. Returns whether there was such a renewal.
+         */
         boolean extendFromNewestQuorum(Predicate<SortedSet<NodeId>> isQuorum) {
             boolean isRenewed = false;
             for (Iterator<PendingRenewal> newestFirst = pendingRenewals.iterator(); newestFirst.hasNext(); ) {
@@ -218,21 +238,21 @@ final class LeaseHolder {
             return isRenewed;
         }
 
-        /** Who has granted anything since the last renewal that had a quorum. */
+        /** Returns the voters that have granted any renewal since the last one that reached a quorum. */
         SortedSet<NodeId> grantors() {
             SortedSet<NodeId> grantors = new TreeSet<>();
             pendingRenewals.forEach(renewal -> grantors.addAll(renewal.grantors()));
             return grantors;
         }
 
-        /** Makes the lease last until then, if it did not anyway. */
+        /** Moves the expiry to the given time, unless it is already later. */
         void extendUntil(long newExpiryNanos) {
             if (newExpiryNanos - expiryNanos > 0) {
                 expiryNanos = newExpiryNanos;
             }
         }
 
-        /** This node gives its lease up. */
+        /** Ends the lease now and discards the pending renewals, so that a late grant cannot revive it. */
         void drop(long nowNanos) {
             pendingRenewals.clear();
             if (isValid(nowNanos)) {
@@ -244,20 +264,21 @@ final class LeaseHolder {
             return expiryNanos - nowNanos > 0;
         }
 
-        /** When it ends, or ended. */
         long expiryNanos() {
             return expiryNanos;
         }
     }
 
     /**
-     * How long this node goes without a lease before it ends: a short time if it sees itself on the losing side, a
-     * longer one whatever it sees. A removed node is never taken back, and perhaps nobody tells it: those that removed
-     * it do not speak to it, and those that joined later do not know. Time in which the node stood still does not
-     * count. Not thread safe.
+     * Limits how long this node runs without a lease before it downs itself. The limit is {@code give-up-after} if the
+     * node sees that it is on the losing side, and at least ten lease periods otherwise.
+     *
+     * <p>The second limit is needed because a removed node is never readmitted and may never be notified: the members
+     * that removed it send it nothing, and members that joined later have no record of it. Time during which this
+     * process was paused does not count. Not thread safe.
      */
     static final class SelfDowningTimer {
-        /** Enough for all members to hear of a new one by gossip. */
+        /** Long enough for gossip to spread a new member to all others. */
         private static final int MAX_LEASE_PERIODS = 10;
 
         private final long maxStepNanos;
@@ -274,13 +295,16 @@ final class LeaseHolder {
             this.lastCheckNanos = nowNanos;
         }
 
-        /** This node has a lease, or would have one if it were up. */
+        /** Restarts the timer, because this node has a lease or would have one if it were up. */
         void reset(long nowNanos) {
             waitedNanos = 0;
             lastCheckNanos = nowNanos;
         }
 
-        /** Whether it has waited for too long by now, given what it makes of what it sees. */
+        /**
+         * Advances the timer and returns whether it has expired. Each call adds at most one renewal interval, which
+         * excludes pauses.
+         */
         boolean hasTimedOut(long nowNanos, Judgement judgement) {
             waitedNanos += Math.min(nowNanos - lastCheckNanos, maxStepNanos);
             lastCheckNanos = nowNanos;
@@ -289,12 +313,16 @@ final class LeaseHolder {
     }
 
     /**
-     * Which members together are a quorum for this node. While it has no lease, others may have decided against it,
-     * and may since have been replaced by members that do not know. So the next lease has to come from a quorum of all
-     * voters since the last one; if those that are left cannot be that quorum, this node is out. Not thread safe.
+     * Defines which sets of members can grant this node a lease. As with a joint configuration in Raft, a set must be a
+     * quorum of several memberships at once: the current one, and every one that this node has seen since it last held
+     * a lease.
+     *
+     * <p>The past memberships matter because the members may have decided to down this node while it had no lease, and
+     * may since have been replaced by members that never saw the decision. If the remaining members cannot form the
+     * joint quorum, this node must down itself. Not thread safe.
      */
     static final class JointQuorum {
-        /** How often the voters may change while this node has no lease. It is out after that. */
+        /** The number of membership changes that this node tolerates without a lease before it downs itself. */
         private static final int MAX_PAST_MEMBERSHIPS = 32;
 
         private final NodeId self;
@@ -321,7 +349,10 @@ final class LeaseHolder {
             this.disabledRules = disabledRules;
         }
 
-        /** These are the members now. */
+        /**
+         * Adopts the new membership, and keeps the old one as part of the joint quorum if the set of voters has
+         * changed.
+         */
         void onViewChanged(Census next) {
             if (census.isIn(self) && !census.established().equals(next.established())) {
                 pastMemberships.add(census);
@@ -337,33 +368,40 @@ final class LeaseHolder {
             });
         }
 
-        /** This member does not hear this node any more, and never will. */
         void onQuarantinedBy(NodeId node) {
             quarantinedBy.add(node);
         }
 
-        /** Whether so many do not hear this node any more that the others are no quorum. */
+        /** Returns whether so many members have quarantined this node that the rest are not a quorum. */
         boolean isQuorumLostToQuarantine() {
             return !quarantinedBy.isEmpty() && !isCurrentQuorum(membersNotQuarantiningSelf());
         }
 
-        /** This member cannot have decided against this node: it has left, or has ended while this node had a lease. */
+        /**
+         * Stops counting {@code node} in past memberships. It left gracefully, or died while this node held a lease, so
+         * it cannot have taken part in a decision to down this node.
+         */
         void exemptFromPastQuorums(NodeId node) {
             exemptMembers.add(node);
         }
 
         /**
-         * This member has ended while this node had a lease, and without it there is no quorum. If it was never up it
-         * does not count any more: otherwise members that join and end at once could cost a quorum. Returns whether it
-         * stops counting now.
+         * Stops counting a dead member if it never became up, and returns whether that is a change. Otherwise, members
+         * that join and crash immediately could cost the cluster its quorum. Call this only while this node holds a
+         * lease and the living members are not a quorum.
          */
         boolean excludeIfFailedJoiner(NodeId node) {
+            // Planted bug (simulation only): with the rule disabled, failed joiners keep counting against the
+            // survivors.
             return !census.hasBeenUp(node)
                     && !disabledRules.contains(DowningRule.FAILED_JOINERS_DO_NOT_COUNT)
                     && failedJoiners.add(node);
         }
 
-        /** A quorum has granted a lease, so nobody has decided against this node. */
+        /**
+         * Forgets the past memberships. A quorum has granted a renewal, which proves that there is no decision to down
+         * this node.
+         */
         void clearHistory() {
             pastMemberships.clear();
             exemptMembers.clear();
@@ -378,8 +416,11 @@ final class LeaseHolder {
             SortedSet<NodeId> deadJoiners = new TreeSet<>(failedJoiners);
             deadJoiners.removeIf(node -> !deadMembers.isDead(node));
             Census living = census.without(deadJoiners).without(recordedVoters.formerMembers());
+            // Planted bug (simulation only): with the rule disabled, downed members stop counting before they are
+            // removed.
             Census counted =
                     disabledRules.contains(DowningRule.DOWN_STILL_COUNTS) ? living.without(census.down()) : living;
+            // Planted bug (simulation only): with ONE_HALF_WINS disabled, both halves of a tie are quorums.
             return (strategy.holds(counted, side) && recordedVoters.isQuorum(census, side, deadJoiners))
                     || (disabledRules.contains(DowningRule.ONE_HALF_WINS)
                             && 2 * side.size() == census.present().size());
@@ -390,14 +431,17 @@ final class LeaseHolder {
         }
 
         /**
-         * Whether this node counts itself. Others do not wait for a node that has not seen itself become up, so the
-         * members it knows may be long out of date.
+         * Returns whether this node has seen itself become up and is in the cluster record, if there is one. Pekko does
+         * not wait for a joining node to see membership changes, so until then its view may be far out of date.
          */
         boolean isSelfVoter() {
             return census.hasBeenUp(self) && recordedVoters.isSelfEligible();
         }
 
-        /** Whether those who still hear this node are no quorum of those who could grant a lease earlier, so that it never gets one again. */
+        /**
+         * Returns whether this node can never obtain a lease again, because the members that still accept its messages
+         * are not a quorum of some past membership, or because the membership has changed too often.
+         */
         boolean isQuorumImpossible() {
             SortedSet<NodeId> remaining = membersNotQuarantiningSelf();
             return pastMemberships.size() > MAX_PAST_MEMBERSHIPS

@@ -5,32 +5,35 @@ import dev.muster.membership.NodeId;
 import java.util.List;
 
 /**
- * What members say to each other about their leases. A node numbers its renewals; whatever arrives late is known by that. Each
- * says all that holds, so one that is lost is made up for by the next.
+ * A message of the lease protocol. Each node numbers its renewals, so that receivers can recognize late messages. Every
+ * message carries the sender's complete state, so the next message makes up for a lost one.
  */
 public sealed interface LeaseMessage {
-    /** The most members that one message speaks of. */
+    /** The maximum number of claims or remaining leases in one message. */
     int MAX_NODES = 500;
 
-    /** What is said of the record by a release that knows of none. */
+    /** The record revision of a sender whose release does not support the cluster record. */
     long RECORD_UNSUPPORTED = -1;
 
-    /** The number of the renewal, or of the record. */
+    /**
+     * Returns the number of the renewal that this message makes or answers, or the revision of the record that it
+     * carries.
+     */
     long number();
 
     /**
-     * The sender asks for a lease, and says whom it would down. A claim holds until a later renewal of the sender does not
-     * have it, or the sender has been removed.
+     * Requests a lease and lists the members that the sender intends to down. A claim stays in effect until a later
+     * renewal from the sender omits it or the sender is removed.
      *
-     * @param recordRevision the revision of the newest record that the sender knows; 0 if none, {@link #RECORD_UNSUPPORTED} if it knows of no such thing
+     * @param recordRevision the revision of the sender's newest cluster record, 0 if it has none, or
+     *     {@link #RECORD_UNSUPPORTED}
      */
     record Renew(long number, List<Claim> claims, long recordRevision) implements LeaseMessage {
-        /** Of a node that knows no record. */
+        /** Creates a renewal from a node that has no cluster record. */
         Renew(long number, List<Claim> claims) {
             this(number, claims, 0);
         }
 
-        /** Checks all. */
         public Renew {
             requireNumber(number);
             requireBounded("claims", claims.size());
@@ -39,21 +42,22 @@ public sealed interface LeaseMessage {
     }
 
     /**
-     * The answer to a renewal; there may be a second one that says more.
+     * The reply to a renewal. A voter may send a second vote for the same renewal once it can accept more of the
+     * claims.
      *
-     * @param grant whether the sender of the renewal gets this vote
-     * @param remainingLeases for each member in a claim that the voter goes along with, and for each that somebody
-     *     else has cleared
-     * @param recordRevision as in {@link Renew}: a vote counts only for who knows at least as much
+     * @param grant whether the voter grants the lease
+     * @param remainingLeases one entry for each claim that the voter accepts, and one for each member that another node
+     *     has declared fenced
+     * @param recordRevision the voter's record revision, as in {@link Renew}. The grant counts only if the receiver's
+     *     record is at least as new
      */
     record Vote(long number, Grant grant, List<RemainingLease> remainingLeases, long recordRevision)
             implements LeaseMessage {
-        /** Of a node that knows no record. */
+        /** Creates a vote from a node that has no cluster record. */
         Vote(long number, Grant grant, List<RemainingLease> remainingLeases) {
             this(number, grant, remainingLeases, 0);
         }
 
-        /** Checks all. */
         public Vote {
             requireNumber(number);
             requireBounded("remaining leases", remainingLeases.size());
@@ -61,9 +65,8 @@ public sealed interface LeaseMessage {
         }
     }
 
-    /** What the store says of who counts: for members that know an older record. */
+    /** Carries the newest cluster record to a member that may have an older one. */
     record RecordUpdate(ClusterRecord record) implements LeaseMessage {
-        /** Checks that there is a record. */
         public RecordUpdate {
             requireNumber(record.revision());
         }
@@ -74,11 +77,11 @@ public sealed interface LeaseMessage {
         }
     }
 
-    /** Whether a node may act, as far as one voter is concerned. */
+    /** A voter's response to a lease request. */
     enum Grant {
-        /** It may, for the length of a lease from when it asked. */
+        /** The requester may act for one lease period from the time at which it sent the renewal. */
         GRANTED,
-        /** Somebody is about to down it. */
+        /** The requester is about to be downed and gets no lease. */
         DENIED
     }
 
@@ -95,36 +98,44 @@ public sealed interface LeaseMessage {
     }
 
     /**
-     * What a node that wants to down a member asks the others to do about it.
+     * A request that voters stop granting leases to a member that the sender intends to down.
      *
-     * @param node the member
-     * @param kind on what ground
+     * @param node the member to be downed
+     * @param kind the reason for the claim
      */
     record Claim(NodeId node, Kind kind) {
-        /** On what ground a member is to be downed. */
+        /** The reason why a member is to be downed. */
         public enum Kind {
-            /** It is unreachable, and this side goes on: grant it no more leases. */
+            /** The member is unreachable, and the claimant is on the surviving side. */
             UNREACHABLE,
-            /** Its port refuses connections: if it refuses yours, too, grant it no more. */
+            /**
+             * The member's port refuses connections, or a restarted node has its address. A voter accepts this claim
+             * only after confirming the death itself.
+             */
             DEAD,
-            /** Whoever started the process says that it has ended. */
+            /**
+             * A supervisor or a file lock shows that the member's process has exited. Voters accept this claim without
+             * a check.
+             */
             EXIT_REPORTED,
-            /** It can act no more and is being downed: its entities may live elsewhere as soon as it is removed. */
+            /**
+             * The member can no longer act and is about to be downed. Its entities may start elsewhere as soon as it is
+             * removed.
+             */
             FENCED
         }
     }
 
     /**
-     * A voter grants a member no more leases, and says for how long the last one may still be valid.
+     * A voter's promise to grant a member no more leases, with the time for which its last grant may remain valid.
      *
-     * @param node the member
-     * @param remainingNanos counted from now; 0 when it can hold none any more, or is dead
+     * @param node the claimed member
+     * @param remainingNanos the time left when the vote was sent; 0 if the grant has expired or the member is dead
      */
     record RemainingLease(NodeId node, long remainingNanos) {
-        /** The longest time that can be left: an hour. */
+        /** The upper bound on the remaining time, which is one hour. */
         public static final long MAX_NANOS = 3_600_000_000_000L;
 
-        /** Checks the time. */
         public RemainingLease {
             if (remainingNanos < 0 || remainingNanos > MAX_NANOS) {
                 throw new IllegalArgumentException(

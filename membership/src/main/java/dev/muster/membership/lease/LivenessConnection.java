@@ -12,12 +12,14 @@ import org.apache.pekko.io.TcpMessage;
 import org.apache.pekko.io.TcpSO;
 
 /**
- * A connection to where a member listens that carries nothing: the operating system closes it when the member's process ends, long
- * before anybody misses a sign of life.
+ * Holds an idle TCP connection to a member in order to detect the exit of its process. The operating system closes the
+ * connection when the process exits, long before a failure detector would time out.
  */
 final class LivenessConnection extends AbstractActorWithTimers {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-    /** Where something between the nodes ends idle connections, each end costs some attempts to connect. */
+    /**
+     * Limits the load when a proxy or firewall closes idle connections, since every close triggers several port probes.
+     */
     private static final Duration RECONNECT_DELAY = Duration.ofSeconds(5);
 
     private final NodeId node;
@@ -32,7 +34,10 @@ final class LivenessConnection extends AbstractActorWithTimers {
         this.onClosed = onClosed;
     }
 
-    /** Runs {@code onClosed} each time a connection to {@code node} has ended, and holds a new one soon after. */
+    /**
+     * Returns the props of an actor that runs {@code onClosed} whenever its connection to {@code node} closes, and then
+     * reconnects after a delay.
+     */
     static Props props(NodeId node, Runnable onClosed) {
         return Props.create(LivenessConnection.class, () -> new LivenessConnection(node, onClosed))
                 .withDispatcher(SwimExtension.BLOCKING_DISPATCHER);
@@ -43,7 +48,10 @@ final class LivenessConnection extends AbstractActorWithTimers {
         connect();
     }
 
-    /** Looks the address up here, as Pekko does so, also for a literal one, on threads that applications block. */
+    /**
+     * Resolves the address in this actor. Pekko would otherwise resolve it, even for an IP literal, on threads that
+     * application code can block.
+     */
     private void connect() {
         InetSocketAddress address = new InetSocketAddress(node.host(), node.port());
         Tcp.get(getContext().getSystem())

@@ -17,8 +17,8 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * Tells {@link DowningActor} what the operating system knows of other members' processes: by their locks, their ports, and
- * connections that end. Not thread safe: that actor owns it.
+ * Detects the exit of other members' processes through the operating system, using file locks, port probes and liveness
+ * connections, and sends the results to {@link DowningActor}. Not thread safe; that actor owns it.
  */
 final class MemberExitWatcher {
     private final ActorContext<Command> context;
@@ -32,7 +32,7 @@ final class MemberExitWatcher {
         this.blockingExecutor = blockingExecutor;
     }
 
-    /** These are the members now. */
+    /** Checks whether each new member holds a file lock on this machine, and forgets removed members. */
     void onMembersChanged(Set<NodeId> members) {
         knownMembers.retainAll(members);
         fileLocks.retainMembers(members);
@@ -43,7 +43,7 @@ final class MemberExitWatcher {
         }
     }
 
-    /** Holds a connection to each of {@code targets}, and to nobody else. */
+    /** Keeps a liveness connection to each of {@code targets} and closes all others. */
     void updateLivenessConnections(Set<NodeId> targets) {
         livenessConnections.entrySet().removeIf(connection -> {
             boolean isObsolete = !targets.contains(connection.getKey());
@@ -63,14 +63,17 @@ final class MemberExitWatcher {
         }
     }
 
-    /** Only where {@code isDirect} does a refusal come from the member's own host. */
+    /**
+     * Checks asynchronously whether {@code node} has exited. A refused connection is reported as inconclusive unless
+     * {@code isDirect}, because it could come from a proxy.
+     */
     void startProbe(NodeId node, boolean isDirect) {
         context.pipeToSelf(
                 CompletableFuture.supplyAsync(() -> checkLockThenPort(node, isDirect), blockingExecutor),
                 (result, failure) -> failure == null ? result : new PortProbed(node, PortStatus.INCONCLUSIVE));
     }
 
-    /** Blocks. */
+    /** Blocks, so it must not run on the actor's thread. */
     private Command checkLockThenPort(NodeId node, boolean isDirect) {
         if (fileLocks.hasExited(node)) {
             return new ProcessExited(node);

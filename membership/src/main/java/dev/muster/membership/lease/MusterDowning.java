@@ -34,19 +34,26 @@ import scala.Option;
 import scala.concurrent.duration.FiniteDuration;
 
 /**
- * Muster's answer to a split brain, for any application on Pekko Cluster:
+ * Muster's split brain resolver, which any Pekko Cluster application can use as its downing provider. It downs a member
+ * as soon as a quorum confirms that the member's process has exited or its lease has expired. A Muster {@code Node}
+ * enables it automatically. Other applications set:
  *
  * <pre>{@code
  * pekko.cluster.downing-provider-class = "dev.muster.membership.lease.MusterDowning"
  * }</pre>
  *
- * <p>The settings are under {@code muster.downing}. Where what a node hosts does not ask {@code NodeLease} before it acts, the node
- * stops when it loses its lease, and Pekko leaves its place empty for {@code stop-within}. In a dry run Pekko's own resolver decides, and
- * Muster only says what it would have done.
+ * <p>The settings are under {@code muster.downing} and must be the same on all nodes. {@code strategy} selects the side
+ * of a partition that survives, and defaults to {@code keep-majority}.
+ *
+ * <p>By default, the resolver assumes that the application's actors do not check {@code NodeLease} before they act. A
+ * node on the losing side therefore stops as soon as it loses its lease, and Pekko waits for {@code stop-within} (5
+ * seconds by default) before it replaces a removed member. If all actors check the lease, {@code hosts-ask-for-lease =
+ * on} turns off both precautions.
+ *
+ * <p>With {@code dry-run = on}, Pekko's own resolver makes the decisions, and Muster only logs what it would have done.
  */
 public class MusterDowning extends DowningProvider {
     private static final Logger LOG = OneLineLogger.of(MusterDowning.class);
-    /** The setting of Pekko that names it. */
     static final String PROVIDER_KEY = "pekko.cluster.downing-provider-class";
 
     private static final Set<String> PROVIDER_CLASS_NAMES =
@@ -61,9 +68,10 @@ public class MusterDowning extends DowningProvider {
     private final Optional<DowningProvider> dryRunResolver;
 
     /**
-     * Called by Pekko.
+     * Creates the provider. Pekko calls this constructor by reflection when the cluster starts.
      *
-     * @throws IllegalArgumentException if a setting is not usable; names the key
+     * @throws IllegalArgumentException if a setting under {@code muster.downing} is missing or invalid; the message
+     *     names the key
      */
     public MusterDowning(ActorSystem system) {
         this.system = (ExtendedActorSystem) system;
@@ -73,7 +81,7 @@ public class MusterDowning extends DowningProvider {
         ShutdownConnectionCloser.registerShutdownTask(this.system);
     }
 
-    /** Whether a configuration has Muster down members. */
+    /** Returns whether {@code config} selects this class, or its alias, as the downing provider. */
     static boolean isConfiguredProvider(Config config) {
         return PROVIDER_CLASS_NAMES.contains(config.getString(PROVIDER_KEY));
     }
@@ -143,7 +151,10 @@ public class MusterDowning extends DowningProvider {
         DowningExtension.get(system).publishDecision(decision);
     }
 
-    /** The lease of the strategy, which is tried under another name first: in a split it is too late to find out that it fails. */
+    /**
+     * Creates the lease for {@code lease-majority}. The implementation is first tested under a different lease name, so
+     * that a misconfiguration fails at startup instead of during a partition.
+     */
     private Lease createExternalLease() {
         Config settings = system.settings().config().getConfig(DowningConfig.ROOT + ".lease-majority");
         String implementation = settings.getString("implementation");

@@ -18,18 +18,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * How the operating system testifies that a node on this machine has ended, whatever stands before its port: each run of a node locks a byte of its own
- * in one file of the machine's temporary folder, and the system frees it when the process is gone. A lock that this node has never seen held says
- * nothing: that node may run elsewhere, in a container of its own, or be of a release without such locks. Thread safe.
+ * Detects the exit of nodes on the same machine through file locks, which works even when a proxy hides their ports.
+ * Each node locks one byte, chosen by its uid, in a shared file in the temporary directory. The operating system
+ * releases the lock when the process exits.
+ *
+ * <p>A free lock proves an exit only if this node has seen it held before. Otherwise, the other node may be on another
+ * machine, in another container, or of a release that takes no lock. Thread safe.
  */
 final class NodeFileLocks {
     private static final Logger LOG = OneLineLogger.of(NodeFileLocks.class);
 
     private static final Path LOCK_FILE =
             Path.of(System.getProperty("java.io.tmpdir"), "muster-" + System.getProperty("user.name") + ".lock");
-    /** One for the process, and never closed: to close any channel to a file frees all locks that the process has there. */
+    /**
+     * Shared by the whole process and never closed, because closing any channel to a file releases all of the process's
+     * locks on that file.
+     */
     private static @Nullable FileChannel channel;
-    /** Those of this process. */
+    /** The locks of the nodes that run in this process. */
     private static final Map<NodeId, FileLock> OWN_LOCKS = new HashMap<>();
 
     private final Set<NodeId> seenLocked = ConcurrentHashMap.newKeySet();
@@ -40,7 +46,10 @@ final class NodeFileLocks {
         UNKNOWN
     }
 
-    /** A node of this process runs. Where no such file can be had, its end is found out in other ways. */
+    /**
+     * Takes the lock for a node that runs in this process. A failure is not fatal, since the node's exit is also
+     * detected in other ways.
+     */
     static synchronized void acquire(NodeId node) {
         try {
             FileLock lock = tryLock(node, false);
@@ -55,7 +64,10 @@ final class NodeFileLocks {
         }
     }
 
-    /** Nothing of the node acts any more. */
+    /**
+     * Releases the lock of a node in this process. Call this only after the node has stopped completely, because other
+     * nodes treat it as proof of exit.
+     */
     static synchronized void release(NodeId node) {
         FileLock lock = OWN_LOCKS.remove(node);
         if (lock != null) {
@@ -67,19 +79,18 @@ final class NodeFileLocks {
         }
     }
 
-    /** Looks whether a member runs on this machine. */
+    /** Remembers {@code node} as running on this machine if its lock is currently held. */
     void noteIfRunningLocally(NodeId node) {
         if (readLockState(node) == LockState.HELD) {
             seenLocked.add(node);
         }
     }
 
-    /** Whether a member ran on this machine and does so no more. */
+    /** Returns whether {@code node} was seen running on this machine and has since released its lock. */
     boolean hasExited(NodeId node) {
         return seenLocked.contains(node) && readLockState(node) == LockState.FREE;
     }
 
-    /** Forgets whoever is a member no more. */
     void retainMembers(Collection<NodeId> members) {
         seenLocked.retainAll(members);
     }
@@ -95,7 +106,10 @@ final class NodeFileLocks {
         }
     }
 
-    /** Null if another process holds it. Those who only look share it. */
+    /**
+     * Returns null if another process holds a conflicting lock. Checks use a shared lock so that they do not conflict
+     * with each other.
+     */
     private static @Nullable FileLock tryLock(NodeId node, boolean isShared) throws IOException {
         FileChannel openChannel = channel;
         if (openChannel == null) {

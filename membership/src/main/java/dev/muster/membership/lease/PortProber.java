@@ -9,20 +9,21 @@ import java.net.Proxy;
 import java.net.Socket;
 import java.time.Duration;
 
-/** Finds out whether anybody listens where a member did. */
+/** Checks whether a process is listening on a member's TCP port. */
 final class PortProber {
-    /** How long members wait for an answer. */
+    /** The connect timeout with which members probe each other. */
     static final int TIMEOUT_MILLIS = 500;
 
     private PortProber() {}
 
     /**
-     * Connects to where {@code node} listens, and closes the connection at once. Blocks for up to {@code timeoutMillis}.
+     * Connects to the address of {@code node} and closes the connection immediately. Blocks for up to
+     * {@code timeoutMillis}.
      *
-     * <p>A refusal counts as proof that the process has ended, so every other failure is reported as silence.
+     * <p>A refusal counts as proof that the process has exited, so every other failure is reported as inconclusive.
      */
     static PortStatus probe(NodeId node, int timeoutMillis) {
-        try (Socket socket = new Socket(Proxy.NO_PROXY)) { // like Artery, whatever socksProxyHost says
+        try (Socket socket = new Socket(Proxy.NO_PROXY)) { // Like Artery, ignore the socksProxyHost property.
             InetSocketAddress address = new InetSocketAddress(node.host(), node.port());
             long startNanos = System.nanoTime();
             try {

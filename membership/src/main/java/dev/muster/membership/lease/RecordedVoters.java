@@ -15,19 +15,19 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who counts as a voter, by the record that the store keeps. More than half of the recorded voters must agree, and
- * members that could have been recorded since count against them. So any two quorums share a voter, however old the
- * record that a node knows. Not thread safe.
+ * Counts quorums against the cluster record, which is the list of voters kept in the store. A quorum needs more than
+ * half of the recorded voters, and members that could have been added to the record since it was read count against it.
+ * Any two quorums therefore share a voter, however stale a node's copy of the record is.
  *
- * <p>Exactly half may have the store strike out the others, once each of that half has agreed to grant them nothing. Only one half can be
- * the first to write.
+ * <p>Exactly half of the voters may evict the other half from the record, once every voter in the first half has agreed
+ * to grant the others no more leases. The write is a compare-and-set, so only one half can succeed. Not thread safe.
  */
 final class RecordedVoters {
     private final NodeId self;
     private final Set<DowningRule> disabledRules;
     private final SortedSet<NodeId> potentialVoters = new TreeSet<>();
     private ClusterRecord record = ClusterRecord.NONE;
-    /** Those in the record, of whom there may be many and who are looked up with each vote. */
+    /** The record's list of former members as a set, because the list can be long and is consulted for every vote. */
     private Set<NodeId> formerMembers = Set.of();
 
     private @Nullable ClusterRecord pendingWrite;
@@ -37,17 +37,20 @@ final class RecordedVoters {
         this.disabledRules = disabledRules;
     }
 
-    /** The newest record that is known here. */
+    /** Returns the newest record that this node has seen. */
     ClusterRecord record() {
         return record;
     }
 
-    /** Whether there is a record that this cluster has a place in. */
+    /** Returns whether this node has a stored record that applies to its cluster. */
     boolean hasRecord() {
         return record.revision() > 0;
     }
 
-    /** Takes a record of this cluster if it is newer than what is known; returns whether it is. */
+    /**
+     * Adopts a record of this cluster if its revision is higher than the current one, and returns whether it was
+     * adopted.
+     */
     boolean updateIfNewer(ClusterRecord next) {
         if (next.revision() <= record.revision()) {
             return false;
@@ -62,19 +65,18 @@ final class RecordedVoters {
     }
 
     /**
-     * This node asks the store to write {@code next}. That may happen at any time until the record is known to have
-     * moved on.
+     * Notes that this node is asking the store to write {@code next}. The write can take effect at any time until a
+     * record with that revision or a later one has been seen.
      */
     void setPendingWrite(ClusterRecord next) {
         pendingWrite = next;
     }
 
-    /** What this node has asked the store to write, while the outcome is unknown. */
+    /** Returns the record that this node tried to write, for as long as the outcome is unknown. */
     Optional<ClusterRecord> pendingWrite() {
         return Optional.ofNullable(pendingWrite);
     }
 
-    /** These are the members now. */
     void onViewChanged(Census census) {
         if (!hasRecord()) {
             potentialVoters.clear();
@@ -83,28 +85,33 @@ final class RecordedVoters {
         potentialVoters.removeAll(formerMembers);
     }
 
-    /** This node has ended before it was up, so nobody has recorded it. */
+    /** Stops counting a member that exited before it became up. No node can have recorded it as a voter. */
     void forgetFailedJoiner(NodeId node) {
         potentialVoters.remove(node);
     }
 
-    /** Who never counts again, though some may still be members. */
+    /** Returns the nodes that never count again, although Pekko may still list some of them as members. */
     Set<NodeId> formerMembers() {
         return formerMembers;
     }
 
-    /** Whether this node may act if a quorum agrees: its place in the cluster has to be recorded first. */
+    /** Returns whether this node is eligible for a lease. If there is a record, the node must be in it as a voter. */
     boolean isSelfEligible() {
         return !hasRecord() || record.voters().contains(self);
     }
 
-    /** Whether {@code side} has more than half; who is {@code failedJoiners} never counted. */
+    /**
+     * Returns whether {@code side} has more than half of the voters, or true if there is no record. The members in
+     * {@code failedJoiners} never became up and do not count against it.
+     */
     boolean isQuorum(Census census, SortedSet<NodeId> side, SortedSet<NodeId> failedJoiners) {
+        // Planted bug (simulation only): with the rule disabled, the record is ignored.
         if (!hasRecord() || disabledRules.contains(DowningRule.RECORDED_VOTERS)) {
             return true;
         }
         if (record.voters().size() == 1 && record.voters().contains(self) && pendingWrite == null) {
-            return side.contains(self); // only this node can have others recorded
+            // As the only voter, this node is the only one that can add voters to the record.
+            return side.contains(self);
         }
         SortedSet<NodeId> countedAgainst = new TreeSet<>(potentialVoters);
         countedAgainst.removeAll(failedJoiners);
@@ -112,18 +119,20 @@ final class RecordedVoters {
         countedAgainst.removeAll(side);
         int votersOnSide = Split.among(Split.among(record.voters(), census.certain()), side)
                 .size();
+        // Planted bug (simulation only): with the rule disabled, both halves of a tie are quorums.
         return votersOnSide > countedAgainst.size()
                 || (votersOnSide == countedAgainst.size() && disabledRules.contains(DowningRule.STORE_BREAKS_TIES));
     }
 
-    /** Whether this node leaves, and nobody is left who counts. */
+    /** Returns whether there is a record but no member is up or leaving, as when this node is the last one to exit. */
     boolean hasNoVotersLeft(Census census) {
         return hasRecord() && census.settled().isEmpty() && !census.certain().contains(self);
     }
 
     /**
-     * What to record for these members; empty if it is recorded already, or if that is up to others. A node that has
-     * been up has seen all recorded members, so those that it does not see were removed.
+     * Returns the record that reflects {@code census}, or an empty result if the record is up to date, this node may
+     * not write it, or there are too many voters. A node that has been up has seen every recorded member, so a recorded
+     * member that is missing from its view has been removed.
      */
     Optional<ClusterRecord> computeNextRecord(Census census, boolean hasLease) {
         boolean mayWrite = record.voters().isEmpty()
@@ -133,7 +142,7 @@ final class RecordedVoters {
             return Optional.empty();
         }
         SortedSet<NodeId> voters = census.settled();
-        // Others may know better who is up, and who is down.
+        // Keep recorded voters that are joining or down here, because other nodes may have a newer view.
         voters.addAll(Split.among(record.voters(), census.possible()));
         voters.removeAll(formerMembers);
         List<NodeId> nextFormerMembers = new ArrayList<>(record.out());
@@ -154,8 +163,8 @@ final class RecordedVoters {
     }
 
     /**
-     * The record without {@code evicted}: empty unless the rest are at least half of the voters, and all of them have agreed to grant the others
-     * nothing.
+     * Returns a record from which the members in {@code evicted} are removed. The result is empty unless the survivors
+     * are at least half of the voters and all of them have agreed to grant the evicted members no more leases.
      */
     Optional<ClusterRecord> computeEvictionRecord(
             SortedSet<NodeId> evicted, SortedSet<NodeId> agreeingVoters, Census census) {

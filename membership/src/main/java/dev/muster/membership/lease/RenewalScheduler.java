@@ -8,13 +8,14 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * When this node asks for a lease, and whom. In a large cluster a routine renewal goes to a quorum and a margin, and to the rest
- * only if that falls short. To those who are spared it is a message that is lost or late, so no promise depends on it. Not thread safe.
+ * Decides when this node sends a lease renewal, and to which members. In a large cluster, a routine renewal goes to a
+ * quorum plus a margin, and to the remaining members only if that yields too few grants. For a skipped member, this is
+ * the same as a lost or late message, so safety does not depend on it. Not thread safe.
  */
 final class RenewalScheduler {
-    /** Up to so many members, all are always asked. */
+    /** Up to this cluster size, every renewal goes to all members. */
     private static final int MAX_SMALL_CLUSTER_SIZE = 32;
-    /** One in so many members is asked beyond a majority. */
+    /** A routine renewal goes to a majority plus one in this many members. */
     private static final int MARGIN_DIVISOR = 20;
 
     private final NodeId self;
@@ -22,7 +23,7 @@ final class RenewalScheduler {
     private final Set<DowningRule> disabledRules;
     private final long leaseDurationNanos;
     private final long intervalNanos;
-    /** The newest renewal, for those who have not been asked yet. */
+    /** The latest renewal, addressed to each member that has not been sent it yet. */
     private final List<DowningOutput> deferredSends = new ArrayList<>();
 
     private long nextRenewalNanos;
@@ -38,7 +39,10 @@ final class RenewalScheduler {
         this.nextRenewalNanos = nowNanos;
     }
 
-    /** Something has changed that all should hear of at once. */
+    /**
+     * Makes the next renewal due immediately and sends it to all members, because the claims, the membership or the
+     * record changed or the lease was dropped.
+     */
     void requestImmediateRenewal() {
         isUrgent = true;
     }
@@ -47,11 +51,16 @@ final class RenewalScheduler {
         return isUrgent || nowNanos - nextRenewalNanos >= 0;
     }
 
-    /** Sends {@code renewal} to those of {@code members} that are asked now. */
+    /**
+     * Sends {@code renewal} to all of {@code members}, or to a subset if the cluster is large and the renewal is
+     * routine.
+     */
     void send(long nowNanos, LeaseMessage.Renew renewal, SortedSet<NodeId> members, List<DowningOutput> outputs) {
+        // Simulation only: with the rule disabled, a small cluster renews like a large one. This is safe.
         boolean isLarge =
                 members.size() > MAX_SMALL_CLUSTER_SIZE || disabledRules.contains(DowningRule.SMALL_CLUSTERS_ASK_ALL);
         boolean wasRecentlyRenewed = holder.expiryNanos() - nowNanos > leaseDurationNanos - 2 * intervalNanos;
+        // Planted bug (simulation only): with the rule disabled, a failed renewal does not widen the next one.
         boolean isRoutine = !isUrgent
                 && renewal.claims().isEmpty()
                 && (wasRecentlyRenewed || disabledRules.contains(DowningRule.ASK_THE_REST));
@@ -66,7 +75,10 @@ final class RenewalScheduler {
         isUrgent = false;
     }
 
-    /** Those after this node and those before it by turns, so that each hears every second renewal; all, if these are no quorum. */
+    /**
+     * Alternates between the members after this node and those before it in address order, so that every member
+     * receives at least every second renewal. Returns all members if the selection is not a quorum.
+     */
     private SortedSet<NodeId> selectRecipients(SortedSet<NodeId> members, long renewalNumber) {
         List<NodeId> ring = List.copyOf(members);
         int selfIndex = members.headSet(self).size();
@@ -78,10 +90,14 @@ final class RenewalScheduler {
         return holder.isQuorum(selected) ? selected : members;
     }
 
-    /** Asks the rest once the newest renewal has had no quorum for a third of an interval. The lease still runs from the first sending. */
+    /**
+     * Sends the latest renewal to the skipped members if it has not reached a quorum within a third of the renewal
+     * interval. The lease still runs from the first send.
+     */
     void sendDeferredIfNoQuorum(long nowNanos, List<DowningOutput> outputs) {
         long sentNanos = nextRenewalNanos - intervalNanos;
         boolean lacksQuorum = sentNanos + leaseDurationNanos - holder.expiryNanos() > 0;
+        // Planted bug (simulation only): with the rule disabled, the skipped members are never asked.
         if (lacksQuorum
                 && nowNanos - sentNanos >= intervalNanos / 3
                 && !disabledRules.contains(DowningRule.ASK_THE_REST)) {

@@ -11,18 +11,19 @@ import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.io.Tcp;
 
 /**
- * Closes what an ending actor system still has open. Artery flushes its connections for a while and then aborts them, but one whose
- * stream happens to complete first is closed politely instead: that waits for the other end, without a bound. Behind a cut nobody is
- * there, and a node that was downed for that very cut would never end.
+ * Aborts the TCP connections that a terminating actor system still has open. Artery normally flushes its connections
+ * and then aborts them, but a connection whose stream completes first is closed gracefully, which waits for the peer
+ * without a timeout. In a partition the peer never responds, so a node that was downed because of that partition would
+ * never exit.
  */
 final class ShutdownConnectionCloser {
     private static final String FLUSH_TIMEOUT_KEY = "pekko.remote.artery.advanced.shutdown-flush-timeout";
-    /** What an orderly close takes at most where the other end is there. */
+    /** The longest that a graceful close should take when the peer is reachable. */
     private static final Duration GRACEFUL_CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
     private ShutdownConnectionCloser() {}
 
-    /** Has them closed soon after {@code system} has begun to terminate. */
+    /** Arranges for the remaining connections to be aborted shortly after {@code system} starts to terminate. */
     static void registerShutdownTask(ExtendedActorSystem system) {
         Duration delay =
                 system.settings().config().getDuration(FLUSH_TIMEOUT_KEY).plus(GRACEFUL_CLOSE_TIMEOUT);

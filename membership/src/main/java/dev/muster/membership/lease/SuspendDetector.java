@@ -1,14 +1,18 @@
 package dev.muster.membership.lease;
 
 /**
- * Notices that the machine was suspended, or saved and restored: its monotonic clock stands still meanwhile, its wall clock does not. A wall clock
- * that is set forward looks the same. Not thread safe.
+ * Detects that the machine was suspended, or saved and restored. The monotonic clock stops during a suspension while
+ * the wall clock keeps running, so the offset between them grows. A wall clock that is set forward has the same effect.
+ * Not thread safe.
  */
 final class SuspendDetector {
-    /** What clocks may be corrected by at once; a shorter sleep is covered by the guard of a lease. */
+    /** The largest jump that is treated as a clock correction. The lease guard covers a shorter suspension. */
     private static final long TOLERANCE_NANOS = 100_000_000L;
 
-    /** Two clocks can not be read at one instant; if that took longer, they are compared the next time. */
+    /**
+     * The two clocks cannot be read atomically. If reading them takes longer than this, the comparison is left to the
+     * next call.
+     */
     private static final long MAX_CLOCK_READ_NANOS = 10_000_000L;
 
     private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -20,11 +24,11 @@ final class SuspendDetector {
     }
 
     /**
-     * Whether that has happened since the last call.
+     * Returns whether the machine was suspended since the last comparison.
      *
-     * @param beforeNanos the monotonic clock before the wall clock was read
+     * @param beforeNanos the monotonic clock just before the wall clock was read
      * @param wallMillis the wall clock
-     * @param afterNanos the monotonic clock after that
+     * @param afterNanos the monotonic clock just after the wall clock was read
      */
     boolean wasSuspended(long beforeNanos, long wallMillis, long afterNanos) {
         if (afterNanos - beforeNanos > MAX_CLOCK_READ_NANOS) {

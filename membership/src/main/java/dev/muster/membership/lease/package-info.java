@@ -1,6 +1,7 @@
 /**
- * Who may act, and how members are replaced: each node holds a lease from a quorum (Gray and Cheriton, "Leases", SOSP 1989), so that a member is
- * downed only once it can act no more. docs/internals/split-brain.md has the argument.
+ * Controls which nodes may act and when a member may be replaced. Each node holds a lease from a quorum of the members
+ * (Gray and Cheriton, "Leases", SOSP 1989), and a member is downed only after it can no longer hold one. Start reading
+ * at {@link DowningStateMachine}; the safety argument is in docs/internals/split-brain.md.
  */
 @NullMarked
 package dev.muster.membership.lease;

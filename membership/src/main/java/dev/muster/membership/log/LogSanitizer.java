@@ -6,15 +6,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Texts of users and of other nodes as they may stand in a log: nothing in them begins a line, colors one or turns its order round. Such
- * characters are written as in Java, a line feed as {@code \n}.
+ * Escapes untrusted text for logging, so that it cannot start a new line, inject terminal colors or reverse the text
+ * direction. Control characters are written as Java escapes, for example a line feed as {@code \n}.
  */
 public final class LogSanitizer {
     private static final String BIDI_CONTROLS = "\u200e\u200f\u202a\u202b\u202c\u202d\u202e\u2066\u2067\u2068\u2069";
 
     private LogSanitizer() {}
 
-    /** {@code text}, or the same object if nothing in it does harm. */
+    /** Returns {@code text} with unsafe characters escaped, or the same instance if it contains none. */
     public static String sanitize(String text) {
         for (int index = 0; index < text.length(); index++) {
             if (needsEscaping(text.charAt(index))) {
@@ -24,7 +24,10 @@ public final class LogSanitizer {
         return text;
     }
 
-    /** {@code failure}, or one that prints like it if a message of it or of its causes would do harm. */
+    /**
+     * Returns {@code failure} itself if it is safe to log. If its message, or that of a cause or suppressed exception,
+     * needs escaping, returns a substitute with escaped messages and the same stack traces.
+     */
     public static @Nullable Throwable sanitize(@Nullable Throwable failure) {
         return failure == null || !needsEscaping(failure, newIdentitySet())
                 ? failure
@@ -62,7 +65,7 @@ public final class LogSanitizer {
         return Collections.newSetFromMap(new IdentityHashMap<>());
     }
 
-    @SuppressWarnings("ReferenceEquality") // whether the text came back as it was
+    @SuppressWarnings("ReferenceEquality") // sanitize returns the same instance for safe text
     private static boolean needsEscaping(Throwable failure, Set<Throwable> seen) {
         if (!seen.add(failure)) {
             return false;
@@ -83,7 +86,7 @@ public final class LogSanitizer {
         return false;
     }
 
-    /** Stands in a log for a failure whose message is not fit for it, with the same stack. */
+    /** A copy of an exception for logging, with an escaped message and the original stack trace. */
     private static final class SanitizedException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -103,7 +106,7 @@ public final class LogSanitizer {
         }
 
         @Override
-        @SuppressWarnings("OverrideThrowableToString") // the message begins with the type of the failure
+        @SuppressWarnings("OverrideThrowableToString") // the message already starts with the original class name
         public String toString() {
             return String.valueOf(getMessage());
         }

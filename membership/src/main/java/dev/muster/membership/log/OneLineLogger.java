@@ -11,11 +11,12 @@ import org.slf4j.helpers.MessageFormatter;
 import org.slf4j.spi.LocationAwareLogger;
 
 /**
- * The logger of all of Muster: arguments and failures are written as {@link LogSanitizer} has them, whichever backend and pattern a user brings.
+ * The logger that all of Muster uses. It escapes arguments and exceptions with {@link LogSanitizer}, so that log
+ * injection is prevented regardless of the application's logging backend and pattern.
  */
 public final class OneLineLogger extends AbstractLogger {
     private static final long serialVersionUID = 1L;
-    /** Whose caller is the one that logs. */
+    /** The backend reports the caller of this class as the source location of a log statement. */
     private static final String LOGGER_BOUNDARY_CLASS = AbstractLogger.class.getName();
 
     private static final StackWalker STACK_WALKER = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
@@ -27,12 +28,15 @@ public final class OneLineLogger extends AbstractLogger {
         this.name = backend.getName();
     }
 
-    /** The logger of a class. */
+    /** Returns a logger named after {@code owner}. */
     public static Logger of(Class<?> owner) {
         return new OneLineLogger(LoggerFactory.getLogger(owner));
     }
 
-    /** The logger of an actor, under the name of the class that calls this; for one line, not to be kept. */
+    /**
+     * Returns the actor's logger, named after the calling class. Use the result for a single log statement and do not
+     * store it.
+     */
     public static Logger of(ActorContext<?> context) {
         context.setLoggerName(STACK_WALKER.getCallerClass());
         return new OneLineLogger(context.getLog());

@@ -1,4 +1,4 @@
-/** What Muster logs stays one line, whatever texts of users and other nodes are in it. */
+/** Prevents log injection: every log message stays on one line, even if it contains text from users or other nodes. */
 @NullMarked
 package dev.muster.membership.log;
 

@@ -3,24 +3,27 @@ package dev.muster.membership.phi;
 import dev.muster.membership.wire.Pure;
 
 /**
- * The φ accrual failure detector of Hayashibara, Défago, Yared and Katayama (SRDS 2004), section 4: from the intervals
- * between past heartbeats it tells how improbable the present silence is,
+ * The φ accrual failure detector of Hayashibara, Défago, Yared and Katayama (SRDS 2004), section 4. From the intervals
+ * between past heartbeats, it computes how improbable the current silence is:
  *
  * <pre>φ(now) = -log10 P_later(now - last heartbeat)</pre>
  *
- * <p>with P_later the tail of the normal distribution that has the mean and the deviation of the last intervals. Whoever
- * acts at φ = 1 errs with a probability of about 10 %, at 2 of 1 %, at 3 of 0.1 %. It needs a steady stream of heartbeats:
- * for a peer that is asked at random times see {@link SuspicionLevel}.
+ * <p>P_later is the tail of the normal distribution with the mean and standard deviation of the recent intervals. A
+ * caller that acts at φ = 1 is wrong with a probability of about 10%, at φ = 2 about 1%, and at φ = 3 about 0.1%. The
+ * detector needs a steady stream of heartbeats; for a peer that is probed at random times, see {@link SuspicionLevel}.
  *
- * <p>We depart from the paper as Pekko does: a least deviation; an acceptable pause, added to the mean; an assumed first
- * interval with a quarter of it as deviation, so that silence after the very first heartbeat is noticed; and the interval
- * that ends an outage is no sample. Unlike Pekko, which puts a logistic function in the place of the normal tail, the
- * tail is exact (to 12 digits), at any distance: Pekko's φ is 10.8 in place of 9.0 at six deviations, 37.6 in place of
- * 23.1 at ten, and infinite at forty. So for regular heartbeats each second and the default settings φ reaches 8 after a
- * silence of 4.561 s, Pekko's after 4.52 s; and 1 after 4.128 s, as Pekko's.
+ * <p>We depart from the paper in the same four ways as Pekko. The standard deviation has a lower bound. An acceptable
+ * pause is added to the mean. The window is seeded with an estimated interval, with a quarter of it as the deviation,
+ * so that silence after the very first heartbeat is detected. The interval that ends an outage is not sampled.
  *
- * <p>The normal tail does not know of lost packets, which section 5 of the paper finds behind nearly all mistakes from
- * φ = 4 on: allow for them with the acceptable pause. Times are from one monotonic clock. Not thread safe.
+ * <p>Pekko approximates the normal tail with a logistic function, whereas this class computes it to 12 digits at any
+ * distance. Pekko's φ is 10.8 instead of 9.0 at six deviations, 37.6 instead of 23.1 at ten, and infinite at forty.
+ * With one regular heartbeat per second and the default settings, φ reaches 8 after 4.561 s of silence (Pekko: 4.52 s),
+ * and 1 after 4.128 s (the same as Pekko).
+ *
+ * <p>The normal distribution does not model packet loss, which causes nearly all false suspicions at φ = 4 and above
+ * (section 5 of the paper). Use the acceptable pause to allow for it. All times must come from the same monotonic
+ * clock. Not thread safe.
  */
 @Pure
 public final class AccrualDetector {
@@ -32,7 +35,6 @@ public final class AccrualDetector {
     private boolean isMonitoring;
     private long lastHeartbeatNanos;
 
-    /** Has heard nothing yet. */
     public AccrualDetector(AccrualSettings settings) {
         this.intervals = new IntervalWindow(settings.window());
         this.minimumDeviationMicros = settings.minimumDeviation().toNanos() / 1e3;
@@ -41,7 +43,10 @@ public final class AccrualDetector {
         this.firstEstimateNanos = settings.firstEstimate().toNanos();
     }
 
-    /** A heartbeat arrived. A {@code nowNanos} before the last heartbeat counts as at the same time as that. */
+    /**
+     * Records the arrival of a heartbeat. If {@code nowNanos} is earlier than the previous heartbeat, the interval
+     * counts as zero.
+     */
     public void recordHeartbeat(long nowNanos) {
         if (!isMonitoring) {
             isMonitoring = true;
@@ -61,12 +66,15 @@ public final class AccrualDetector {
         }
     }
 
-    /** Whether a heartbeat has ever arrived. */
+    /** Returns whether at least one heartbeat has been recorded. */
     public boolean isMonitoring() {
         return isMonitoring;
     }
 
-    /** The level of suspicion: 0 before the first heartbeat, then growing with the silence, never infinite. */
+    /**
+     * Returns the suspicion level φ. It is 0 before the first heartbeat, grows with the time since the last one, and is
+     * always finite.
+     */
     public double phi(long nowNanos) {
         if (!isMonitoring) {
             return 0;

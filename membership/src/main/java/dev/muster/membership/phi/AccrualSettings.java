@@ -3,28 +3,27 @@ package dev.muster.membership.phi;
 import java.time.Duration;
 
 /**
- * How an {@link AccrualDetector} reads heartbeats. {@link #pekkoDefaults()} has the defaults.
+ * Settings of an {@link AccrualDetector}. {@link #pekkoDefaults()} returns the defaults.
  *
- * @param window how many intervals are remembered. A longer window errs less often and adapts more slowly. From 2 to
- *     10 000; default 1 000, as in the paper
- * @param minimumDeviation the least standard deviation that is believed, so that very regular heartbeats do not make the
- *     detector jumpy. From 1 µs to 1 hour; default 100 ms
- * @param acceptablePause a silence on top of the mean interval that raises no suspicion: for garbage collections and
- *     lost packets. From 0 to 1 hour; default 3 s
- * @param firstEstimate the interval that is assumed before one was measured. Set it to the interval at which heartbeats
- *     are sent. From 1 µs to 1 hour; default 1 s
- * @param outageLevel the level from which on a silence is taken for an outage: the interval that ends it is no sample.
- *     Set it to the threshold of whoever acts on the level. Above 0 and finite; default 8
+ * @param window the number of heartbeat intervals to keep. A larger window gives fewer false suspicions but adapts more
+ *     slowly. From 2 to 10,000; default 1,000, as in the paper
+ * @param minimumDeviation the lower bound of the standard deviation, so that very regular heartbeats do not make the
+ *     detector oversensitive. From 1 µs to 1 hour; default 100 ms
+ * @param acceptablePause the silence that is tolerated on top of the mean interval, to allow for garbage collection and
+ *     packet loss. From 0 to 1 hour; default 3 s
+ * @param firstEstimate the interval to assume until one has been measured. Set it to the heartbeat interval. From 1 µs
+ *     to 1 hour; default 1 s
+ * @param outageLevel the φ at or above which a silence counts as an outage; the interval that ends an outage is not
+ *     sampled. Set it to the caller's failure threshold. Positive and finite; default 8
  */
 public record AccrualSettings(
         int window, Duration minimumDeviation, Duration acceptablePause, Duration firstEstimate, double outageLevel) {
-    /** The largest window. */
+    /** The maximum value of {@link #window()}. */
     public static final int MAX_SAMPLES = 10_000;
 
     private static final Duration MAX_DURATION = Duration.ofHours(1);
     private static final Duration MIN_DURATION = Duration.ofNanos(1_000);
 
-    /** Checks every value. */
     public AccrualSettings {
         if (window < 2 || window > MAX_SAMPLES) {
             throw new IllegalArgumentException("window must be between 2 and " + MAX_SAMPLES + ", was " + window);
@@ -37,7 +36,7 @@ public record AccrualSettings(
         }
     }
 
-    /** The defaults of Pekko Cluster's own detector. */
+    /** Returns the default settings of Pekko Cluster's own failure detector. */
     public static AccrualSettings pekkoDefaults() {
         return new AccrualSettings(1_000, Duration.ofMillis(100), Duration.ofSeconds(3), Duration.ofSeconds(1), 8);
     }

@@ -2,7 +2,7 @@ package dev.muster.membership.phi;
 
 import java.util.Arrays;
 
-/** The last intervals between heartbeats, in microseconds, with their mean and variance at hand. Not thread safe. */
+/** A sliding window of heartbeat intervals, in microseconds, with a running mean and variance. Not thread safe. */
 final class IntervalWindow {
     private static final int INITIAL_CAPACITY = 16;
 
@@ -13,13 +13,13 @@ final class IntervalWindow {
     private long sum;
     private double sumOfSquares;
 
-    /** Remembers the last {@code maxSize} intervals; takes memory only as they come. */
+    /** Creates a window for the last {@code maxSize} intervals. Memory is allocated as samples arrive. */
     IntervalWindow(int maxSize) {
         this.maxSize = maxSize;
         this.samplesMicros = new int[Math.min(maxSize, INITIAL_CAPACITY)];
     }
 
-    /** Takes one interval of 0 or more nanoseconds; what exceeds 35 minutes counts as that. */
+    /** Adds a non-negative interval. Intervals longer than about 35 minutes are capped to fit an {@code int}. */
     void add(long intervalNanos) {
         if (count == samplesMicros.length && count < maxSize) {
             samplesMicros = Arrays.copyOf(samplesMicros, Math.min(maxSize, 2 * count));
@@ -40,18 +40,21 @@ final class IntervalWindow {
         }
     }
 
-    /** The mean in microseconds; something must have been added. */
+    /** Returns the mean interval. The window must not be empty. */
     double meanMicros() {
         return (double) sum / count;
     }
 
-    /** The standard deviation of the samples in microseconds; something must have been added. */
+    /** Returns the standard deviation of the intervals. The window must not be empty. */
     double deviationMicros() {
         double mean = meanMicros();
         return Math.sqrt(Math.max(0, sumOfSquares / count - mean * mean));
     }
 
-    /** Once a window, since beyond 2^53 adding and subtracting again leaves rounding errors behind. */
+    /**
+     * Runs once per pass through the window, because above 2^53 the incremental additions and subtractions accumulate
+     * rounding errors.
+     */
     private void recomputeSumOfSquares() {
         sumOfSquares = 0;
         for (int index = 0; index < count; index++) {

@@ -1,15 +1,20 @@
 package dev.muster.membership.phi;
 
-/** Collects the mean and the variance of the logarithm of round trips. */
+/**
+ * Accumulates the weighted mean and variance of the logarithms of round-trip times, to fit a log-normal distribution.
+ */
 final class LogMoments {
-    /** So that a very regular peer's round trips do not become a step: 1 in 1 000 takes more than twice the median. */
+    /**
+     * Keeps the distribution of a very regular peer from collapsing into a step function. At this deviation, 1 in 1,000
+     * round trips takes more than twice the median.
+     */
     private static final double MIN_DEVIATION = 0.25;
 
     private double weight;
     private double mean;
     private double sumOfSquaredDeviations;
 
-    /** Adds {@code sampleWeight} round trips of {@code roundTripNanos}. West, Communications of the ACM 22 (9), 1979. */
+    /** Adds a weighted sample with West's incremental algorithm (Communications of the ACM 22 (9), 1979). */
     void add(long roundTripNanos, double sampleWeight) {
         double log = StrictMath.log((double) Math.max(1, roundTripNanos));
         double delta = log - mean;
@@ -18,7 +23,7 @@ final class LogMoments {
         sumOfSquaredDeviations += delta * sampleWeight * (log - mean);
     }
 
-    /** Adds {@code sampleWeight} samples that are distributed like {@code distribution}. */
+    /** Merges in {@code distribution} as if {@code sampleWeight} samples had been drawn from it. */
     void add(RoundTripDistribution distribution, double sampleWeight) {
         double delta = distribution.logMedian() - mean;
         double totalWeight = weight + sampleWeight;
@@ -28,7 +33,7 @@ final class LogMoments {
         weight = totalWeight;
     }
 
-    /** The log-normal distribution with these moments; something must have been added. */
+    /** Returns the log-normal distribution with the accumulated moments. At least one sample must have been added. */
     RoundTripDistribution fitLogNormal() {
         return new RoundTripDistribution(mean, Math.max(MIN_DEVIATION, Math.sqrt(sumOfSquaredDeviations / weight)));
     }

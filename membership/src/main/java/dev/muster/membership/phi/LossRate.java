@@ -3,12 +3,14 @@ package dev.muster.membership.phi;
 import dev.muster.membership.wire.Pure;
 
 /**
- * The measured probability that a question or its answer is lost although the peer lives: an exponentially weighted
- * average that starts at 1 % and moves by a hundredth of the difference at each outcome. It stays between 0.1 %, so that
- * no single silence weighs more than 3, and 50 %, so that silence never ceases to count. Not thread safe.
+ * Estimates the probability that a ping or its ack is lost although the peer is alive.
  *
- * <p>Only losses proven by a sign of life may be reported: the peer answered a later question, or the same by another
- * way. To count the questions that a dead peer left open would make its death look like a lossy network.
+ * <p>The estimate is an exponentially weighted moving average that starts at 1% and has a gain of 0.01. The lower bound
+ * of 0.1% keeps a single unanswered ping from adding more than 3 to the suspicion level, and the upper bound of 50%
+ * ensures that it always adds something.
+ *
+ * <p>Report a loss only if the peer is known to have been alive, because it answered a later ping or an indirect probe.
+ * Counting the unanswered pings of a dead peer would make its failure look like a lossy network. Not thread safe.
  */
 @Pure
 public final class LossRate {
@@ -19,20 +21,20 @@ public final class LossRate {
 
     private double average = INITIAL_PROBABILITY;
 
-    /** Starts at 1 %. */
+    /** Creates an estimate of 1%. */
     public LossRate() {}
 
-    /** A question was answered. */
+    /** Records a ping that was acknowledged. */
     public void recordAck() {
         average -= GAIN * average;
     }
 
-    /** A question got no answer, from a peer that has shown since that it was alive then. */
+    /** Records an unanswered ping to a peer that has since been shown to be alive. */
     public void recordLoss() {
         average += GAIN * (1 - average);
     }
 
-    /** The probability of loss, 0.001 to 0.5. */
+    /** Returns the loss probability, between 0.001 and 0.5. */
     public double probability() {
         return Math.max(MIN_PROBABILITY, Math.min(MAX_PROBABILITY, average));
     }

@@ -1,14 +1,14 @@
 package dev.muster.membership.phi;
 
 /**
- * The upper tail of the standard normal distribution, Q(z) = P(Z &gt; z), to 12 significant digits of the probability
- * and without underflow of its logarithm.
+ * Computes the upper tail of the standard normal distribution, Q(z) = P(Z &gt; z), to 12 significant digits and without
+ * underflow of its logarithm.
  *
- * <p>Below {@value #SERIES_LIMIT} deviations Q comes from the power series of Abramowitz and Stegun, Handbook of Mathematical
- * Functions, 26.2.11, whose terms all have one sign; from there on from Laplace's continued fraction, 26.2.14, of which
- * {@value #FRACTION_DEPTH} levels are taken. In steps of 0.01
- * against 50-digit arithmetic the relative error of Q stays below 1e-12 up to 37 deviations, beyond which Q leaves the
- * normal range of a double, and that of log10 Q below 1e-12 everywhere.
+ * <p>For z below {@value #SERIES_LIMIT}, it uses the power series 26.2.11 of Abramowitz and Stegun, Handbook of
+ * Mathematical Functions, whose terms all have the same sign. For larger z, it evaluates {@value #FRACTION_DEPTH}
+ * levels of Laplace's continued fraction (26.2.14). Compared with 50-digit arithmetic in steps of 0.01, the relative
+ * error of log10 Q is below 1e-12 everywhere. That of Q is below 1e-12 up to z = 37, beyond which Q leaves the normal
+ * range of a double.
  */
 final class NormalTail {
     private static final double SERIES_LIMIT = 3;
@@ -18,7 +18,7 @@ final class NormalTail {
 
     private NormalTail() {}
 
-    /** Q(z), between 0 and 1. */
+    /** Returns Q(z), which is between 0 and 1. */
     static double probability(double z) {
         if (z < 0) {
             return 1 - probability(-z);
@@ -26,7 +26,7 @@ final class NormalTail {
         return z < SERIES_LIMIT ? 0.5 - powerSeries(z) : StrictMath.exp(logTailByContinuedFraction(z));
     }
 
-    /** -log10 Q(z): 0 or more, and finite for every z below 1e150. */
+    /** Returns -log10 Q(z), which is non-negative, and finite for every z below 1e150. */
     static double minusLog10(double z) {
         if (z < 0) {
             return -StrictMath.log1p(-probability(-z)) / LOG_10;
@@ -34,7 +34,7 @@ final class NormalTail {
         return (z < SERIES_LIMIT ? -StrictMath.log(0.5 - powerSeries(z)) : -logTailByContinuedFraction(z)) / LOG_10;
     }
 
-    /** P(0 &lt; Z &lt; z) = density(z) (z + z^3/3 + z^5/15 + ...), for z from 0 to {@value #SERIES_LIMIT}. */
+    /** Returns P(0 &lt; Z &lt; z) = density(z) (z + z^3/3 + z^5/15 + ...), for z from 0 to {@value #SERIES_LIMIT}. */
     private static double powerSeries(double z) {
         double term = z;
         double sum = z;
@@ -45,7 +45,10 @@ final class NormalTail {
         return sum * StrictMath.exp(-z * z / 2 - LOG_ROOT_TWO_PI);
     }
 
-    /** ln Q(z) with Q(z) = density(z) / (z + 1/(z + 2/(z + 3/(z + ...)))), for z from {@value #SERIES_LIMIT} on. */
+    /**
+     * Returns ln Q(z), using Q(z) = density(z) / (z + 1/(z + 2/(z + 3/(z + ...)))), for z of at least
+     * {@value #SERIES_LIMIT}.
+     */
     private static double logTailByContinuedFraction(double z) {
         double fraction = z;
         for (int level = FRACTION_DEPTH; level >= 1; level--) {

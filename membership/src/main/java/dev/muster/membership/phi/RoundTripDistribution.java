@@ -1,16 +1,16 @@
 package dev.muster.membership.phi;
 
 /**
- * A log-normal distribution of round trips: the natural logarithm of a round trip in nanoseconds is normal.
+ * A log-normal distribution of round-trip times: the natural logarithm of the time in nanoseconds is normally
+ * distributed.
  *
- * @param logMedian the mean of the logarithm, which is the logarithm of the median; finite
- * @param logDeviation the standard deviation of the logarithm; above 0 and finite
+ * @param logMedian the mean of the logarithm, which equals the logarithm of the median; must be finite
+ * @param logDeviation the standard deviation of the logarithm; must be positive and finite
  */
 public record RoundTripDistribution(double logMedian, double logDeviation) {
     private static final RoundTripDistribution INITIAL_ESTIMATE =
             new RoundTripDistribution(StrictMath.log(10_000_000), 1.5);
 
-    /** Checks both arguments. */
     public RoundTripDistribution {
         if (!Double.isFinite(logMedian)) {
             throw new IllegalArgumentException("logMedian must be finite, was " + logMedian);
@@ -20,12 +20,18 @@ public record RoundTripDistribution(double logMedian, double logDeviation) {
         }
     }
 
-    /** What is assumed before anything is measured: a median of 10 ms, and 1 in 100 longer than 330 ms. */
+    /**
+     * Returns the distribution to assume before there are measurements: a median of 10 ms and a 99th percentile of 330
+     * ms.
+     */
     public static RoundTripDistribution initialEstimate() {
         return INITIAL_ESTIMATE;
     }
 
-    /** The probability that a round trip takes longer than {@code nanos}: 1 for 0 or less, falling towards 0. */
+    /**
+     * Returns the probability that a round trip takes longer than {@code nanos}, which is 1 if {@code nanos} is not
+     * positive.
+     */
     public double probabilityLongerThan(long nanos) {
         return nanos <= 0 ? 1 : NormalTail.probability((StrictMath.log((double) nanos) - logMedian) / logDeviation);
     }

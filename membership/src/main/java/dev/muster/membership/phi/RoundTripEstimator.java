@@ -5,16 +5,18 @@ import java.util.Arrays;
 import java.util.OptionalLong;
 
 /**
- * The last 100 round trips to one peer, and the probe timeout they give. A timeout that is too short only brings the
- * indirect probes forward; the verdict falls at the end of the protocol period, so nothing here marks a node unreachable.
+ * Estimates the round-trip time to one peer from the last 100 samples, and derives the probe timeout from it. A timeout
+ * that is too short only starts the indirect probes earlier, because a probe does not fail before the end of the
+ * protocol period.
  *
- * <p>Below 20 samples the estimate is that of RFC 6298, section 2, SRTT + max(G, 4 RTTVAR), with the clock's
- * granularity G of one microsecond. We depart from it in having no lower bound of one second: the caller's bounds take
- * its place. Karn's rule (section 3) is not needed, since every probe has a sequence number of its own. From 20 samples
- * on the estimate is their 99th percentile by nearest rank, drawn towards that of all peers as if ten samples had shown
- * the latter.
+ * <p>With fewer than 20 samples, the estimate is SRTT + max(G, 4 RTTVAR) from RFC 6298, section 2, with a clock
+ * granularity G of one microsecond. The caller's bounds replace the RFC's lower bound of one second. Karn's rule
+ * (section 3) is not needed, because every probe has its own sequence number. With 20 or more samples, the estimate is
+ * their nearest-rank 99th percentile, averaged with that of the {@link RoundTripPrior}, which has the weight of ten
+ * samples.
  *
- * <p>Samples are kept in whole microseconds, up to 35 minutes, in an array that grows as they come. Not thread safe.
+ * <p>Samples are stored as whole microseconds, capped at about 35 minutes, in an array that grows on demand. Not thread
+ * safe.
  */
 @Pure
 public final class RoundTripEstimator {
@@ -28,11 +30,11 @@ public final class RoundTripEstimator {
     private int count;
     private int nextIndex;
 
-    /** Knows nothing. */
+    /** Creates an estimator without samples. */
     public RoundTripEstimator() {}
 
     /**
-     * Takes one sample; the oldest of 100 is forgotten for it.
+     * Records a round-trip time, evicting the oldest sample if the window is full.
      *
      * @throws IllegalArgumentException if {@code roundTripNanos} is negative
      */
@@ -46,12 +48,12 @@ public final class RoundTripEstimator {
         count = Math.min(WINDOW, count + 1);
     }
 
-    /** How many samples there are, 0 to 100. */
+    /** Returns the number of samples in the window, from 0 to 100. */
     public int sampleCount() {
         return count;
     }
 
-    /** What 99 of 100 round trips stay below, in nanoseconds; empty before the first sample. */
+    /** Returns the estimated 99th percentile of the round-trip time, or empty if there are no samples. */
     public OptionalLong p99Nanos(RoundTripPrior prior) {
         if (count == 0) {
             return OptionalLong.empty();
@@ -65,9 +67,8 @@ public final class RoundTripEstimator {
     }
 
     /**
-     * How long to wait for an answer before others are asked to probe: one and a half times the 99th percentile, but at
-     * least {@code minNanos} and at most {@code maxNanos}, and {@code maxNanos} before the first sample. The local
-     * health multiplier is the caller's to apply.
+     * Returns how long to wait for a direct ack before starting indirect probes: 1.5 times the 99th percentile, clamped
+     * to the given bounds, or {@code maxNanos} if there are no samples. The caller applies the local health multiplier.
      *
      * @throws IllegalArgumentException unless 0 &lt; {@code minNanos} &lt;= {@code maxNanos}
      */
@@ -83,7 +84,7 @@ public final class RoundTripEstimator {
         return Math.max(minNanos, Math.min(maxNanos, percentile.getAsLong() / 2 * 3));
     }
 
-    /** A log-normal fit to the samples, mixed with that of all peers as if ten samples had shown the latter. */
+    /** Returns a log-normal fit of the samples combined with {@code prior}, which has the weight of ten samples. */
     public RoundTripDistribution distribution(RoundTripPrior prior) {
         LogMoments moments = new LogMoments();
         for (int index = 0; index < count; index++) {
@@ -93,7 +94,10 @@ public final class RoundTripEstimator {
         return moments.fitLogNormal();
     }
 
-    /** RFC 6298, rules 2.2 and 2.3, over the samples in the order of their arrival: there are too few to have wrapped. */
+    /**
+     * Applies rules 2.2 and 2.3 of RFC 6298. With so few samples the ring buffer has not wrapped, so they are in
+     * arrival order.
+     */
     private long rfc6298EstimateNanos() {
         double smoothed = samplesMicros[0];
         double variation = smoothed / 2;
@@ -104,7 +108,9 @@ public final class RoundTripEstimator {
         return (long) (1_000 * (smoothed + Math.max(1, 4 * variation)));
     }
 
-    /** The largest sample, or of 100 the second largest. */
+    /**
+     * Returns the nearest-rank 99th percentile, which is the largest sample, or the second largest once there are 100.
+     */
     private int sampleP99Micros() {
         int largest = 0;
         int secondLargest = 0;
@@ -116,7 +122,7 @@ public final class RoundTripEstimator {
         return count < WINDOW ? largest : secondLargest;
     }
 
-    /** {@code nanos} in microseconds, rounded up, at least 1. */
+    /** Converts to microseconds, rounding up to at least 1. */
     static int toMicros(long nanos) {
         if (nanos < 0) {
             throw new IllegalArgumentException("roundTripNanos must be 0 or more, was " + nanos);

@@ -5,9 +5,11 @@ import java.util.Arrays;
 import java.util.OptionalLong;
 
 /**
- * The round trips to all peers together: the last 1 000 samples, in a histogram of 8 buckets to each power of two. It
- * stands in for what one peer's own samples do not tell yet. Recording takes constant time; a read passes over the 232
- * buckets and reports a bucket by its upper end, so at most 12.5 % too much. Not thread safe.
+ * A histogram of the last 1,000 round-trip times to all peers. It serves as the statistical prior for a peer that has
+ * few samples of its own.
+ *
+ * <p>The histogram has 8 buckets per power of two, 232 in total. Recording takes constant time, and a query scans all
+ * buckets. A bucket is represented by its upper bound, which overestimates by at most 12.5%. Not thread safe.
  */
 @Pure
 public final class RoundTripPrior {
@@ -22,11 +24,11 @@ public final class RoundTripPrior {
     private int count;
     private int nextIndex;
 
-    /** Knows nothing. */
+    /** Creates an empty histogram. */
     public RoundTripPrior() {}
 
     /**
-     * Takes one sample, whoever the peer is; the oldest of 1 000 is forgotten for it.
+     * Records a round-trip time to any peer, evicting the oldest sample if the window is full.
      *
      * @throws IllegalArgumentException if {@code roundTripNanos} is negative
      */
@@ -45,12 +47,15 @@ public final class RoundTripPrior {
         nextIndex = (nextIndex + 1) % WINDOW;
     }
 
-    /** How many samples the window holds, 0 to 1 000. */
+    /** Returns the number of samples in the window, from 0 to 1,000. */
     public int sampleCount() {
         return count;
     }
 
-    /** The 99th percentile by nearest rank, rounded up to its bucket's end, in nanoseconds; empty before the first. */
+    /**
+     * Returns the nearest-rank 99th percentile, rounded up to the upper bound of its bucket, or empty if there are no
+     * samples.
+     */
     public OptionalLong p99Nanos() {
         int above = count - (99 * count + 99) / 100;
         for (int bucket = BUCKETS - 1; bucket >= 0; bucket--) {
@@ -62,7 +67,10 @@ public final class RoundTripPrior {
         return OptionalLong.empty();
     }
 
-    /** A log-normal fit to the window; {@link RoundTripDistribution#initialEstimate()} below 20 samples. */
+    /**
+     * Returns a log-normal fit of the samples, or {@link RoundTripDistribution#initialEstimate()} if there are fewer
+     * than 20.
+     */
     public RoundTripDistribution distribution() {
         if (count < MIN_SAMPLES_FOR_FIT) {
             return RoundTripDistribution.initialEstimate();
@@ -76,7 +84,9 @@ public final class RoundTripPrior {
         return moments.fitLogNormal();
     }
 
-    /** Below 16 µs each microsecond has its bucket; above, the leading bit and the three after it tell the bucket. */
+    /**
+     * Below 16 µs, there is one bucket per microsecond. Above that, the four most significant bits select the bucket.
+     */
     private static int bucketOf(int micros) {
         int shift = Math.max(0, Integer.SIZE - 1 - BUCKETS_PER_OCTAVE_BITS - Integer.numberOfLeadingZeros(micros));
         return (shift << BUCKETS_PER_OCTAVE_BITS) + (micros >>> shift);

@@ -4,26 +4,30 @@ import dev.muster.membership.wire.Pure;
 import java.util.Arrays;
 
 /**
- * How suspicious one peer's silence is, as a continuous level: the estimated probability that it is alive after all is
- * about 10^-level, as long as losses are independent from one burst to the next. On a synthetic trace with losses that
- * last longer this held up to level 4; a level of 8 came at one of 10^5 silences. The level informs; it marks nobody unreachable.
+ * A continuous suspicion level for one peer, computed from its unanswered pings. The level is informational and never
+ * marks a node unreachable.
  *
- * <p>After Hayashibara et al., The φ Accrual Failure Detector (SRDS 2004), section 4, with the questions a node asked in
- * place of a stream of heartbeats, since a SWIM node hears from one peer at random times. With F the distribution of the
- * round trip, ε the probability of loss, and s the time of a question that has no answer yet,
+ * <p>The probability that the peer is still alive is about 10^-level, provided that losses in different bursts are
+ * independent. On a synthetic trace with longer-lasting losses, this held up to level 4, and level 8 was reached in one
+ * of 10^5 silences.
+ *
+ * <p>The level follows Hayashibara et al., The φ Accrual Failure Detector (SRDS 2004), section 4. It uses pings instead
+ * of a heartbeat stream, because a SWIM node receives packets from a given peer at random times. Let F be the
+ * distribution of the round-trip time, ε the loss probability, and s the send time of an unanswered ping:
  *
  * <pre>level(t) = sum of w * -log10(ε + (1 - ε) (1 - F(t - s)))</pre>
  *
- * <p>We depart from the paper in that each term is bounded by -log10 ε: a normal tail takes a single lost packet for
- * all but impossible, and measured mistakes stem from just those (section 5). Losses come in bursts too (section 5), so
- * the questions within one retransmission timeout after the first of a burst count as that one. And a question weighs
- * w = 1 / (1 + local health) at the time it is asked (Lifeguard, Dadgar et al. 2018, LHA-Probe), as a slow node sees
- * everyone silent.
+ * <p>We depart from the paper in three ways. Each term is bounded by -log10 ε, because a normal tail treats a single
+ * lost packet as nearly impossible, although lost packets cause most measured false suspicions (section 5). Losses come
+ * in bursts (section 5), so all pings within one retransmission timeout of the first ping of a burst count as one. Each
+ * ping has the weight w = 1 / (1 + local health) at the time it is sent, because to a slow node every peer appears
+ * silent (Lifeguard, Dadgar et al. 2018, LHA-Probe).
  *
- * <p>At most {@value #MAX_BURSTS} bursts are kept. To make room the oldest is taken for overdue, which it is but for a peer
- * whose round trip takes as many timeouts; once {@value #MAX_BURSTS} such are summed up, further questions are ignored. So
- * the level is 0 after an answer, grows with time and with each question for an unchanged F and ε, and never exceeds
- * {@code 2 * }{@value #MAX_BURSTS}{@code  * -log10(ε)}. Not thread safe.
+ * <p>At most {@value #MAX_BURSTS} bursts are stored. To make room, the oldest is treated as overdue, which is accurate
+ * unless the peer's round trip takes that many timeouts. Once the overdue bursts have a total weight of
+ * {@value #MAX_BURSTS}, further pings are ignored. The level is therefore 0 after an ack, grows with time and with each
+ * ping while F and ε are constant, and never exceeds {@code 2 * }{@value #MAX_BURSTS}{@code  * -log10(ε)}. Not thread
+ * safe.
  */
 @Pure
 public final class SuspicionLevel {
@@ -37,17 +41,17 @@ public final class SuspicionLevel {
     private int burstCount;
     private float overdueWeight;
 
-    /** Nothing was asked: level 0. */
+    /** Creates a level of 0. */
     public SuspicionLevel() {}
 
     /**
-     * The peer was asked for a sign of life.
+     * Records that a ping was sent to the peer.
      *
-     * @param nowNanos when, not before an earlier call
-     * @param localHealth the asker's local health, 0 (healthy) or more
-     * @param retransmissionNanos the retransmission timeout, 0 or more: within it after a burst's first question this
-     *     one adds nothing
-     * @throws IllegalArgumentException if an argument is out of range; nothing has changed then
+     * @param nowNanos the send time, which must not be earlier than that of a previous call
+     * @param localHealth this node's local health score, 0 (healthy) or more
+     * @param retransmissionNanos the retransmission timeout, 0 or more; a ping within this time of the start of the
+     *     last burst is ignored
+     * @throws IllegalArgumentException if an argument is out of range, in which case the state is unchanged
      */
     public void recordPing(long nowNanos, int localHealth, long retransmissionNanos) {
         if (localHealth < 0) {
@@ -64,22 +68,22 @@ public final class SuspicionLevel {
         }
     }
 
-    /** The peer gave a sign of life: level 0. An answer to any question answers all of them. */
+    /** Resets the level to 0 because the peer is known to be alive. One response clears all outstanding pings. */
     public void reset() {
         burstCount = 0;
         overdueWeight = 0;
     }
 
-    /** How many bursts of questions are kept without an answer, 0 to {@value #MAX_BURSTS}. */
+    /** Returns the number of stored bursts of unanswered pings, from 0 to {@value #MAX_BURSTS}. */
     public int unansweredBurstCount() {
         return burstCount;
     }
 
     /**
-     * The level: 0 when nothing is unanswered, never infinite.
+     * Returns the suspicion level, which is 0 if no ping is unanswered and is always finite.
      *
-     * @param nowNanos when; for a time before a question, that question adds nothing
-     * @param distribution of the peer's round trip
+     * @param nowNanos the time at which to evaluate the level; pings sent after it add nothing
+     * @param distribution the distribution of the peer's round-trip time
      * @param lossProbability ε, above 0 and at most 1
      * @throws IllegalArgumentException if {@code lossProbability} is out of range
      */

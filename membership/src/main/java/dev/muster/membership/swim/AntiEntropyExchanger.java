@@ -8,12 +8,20 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Anti-entropy. Every ack carries a digest; when digests stay different after gossip has become quiet, one side sends the
- * sums of its buckets, the other answers with the facts of those that differ and is answered with the first one's. In its
- * turn each node also compares with a random other, less often in larger clusters. Not thread safe.
+ * Repairs differences between member tables that gossip has missed.
+ *
+ * <p>An exchange has three steps. The initiator sends a checksum for each bucket of its table. The partner replies with
+ * its member states in the buckets that differ, and the initiator then sends its own states for those buckets.
+ *
+ * <p>Every ack carries a digest of the sender's table, and an exchange starts when digests still differ after gossip
+ * has settled. Each node also starts an exchange with a random member periodically, less often in larger clusters. Not
+ * thread safe.
  */
 final class AntiEntropyExchanger {
-    /** In clusters up to this size a turn comes once an interval (memberlist scales its push/pull the same way). */
+    /**
+     * Up to this cluster size, the configured interval applies unchanged. Beyond it, the interval grows
+     * logarithmically, like the push/pull interval of HashiCorp's memberlist.
+     */
     private static final int MAX_UNSCALED_CLUSTER_SIZE = 32;
 
     private static final int MAX_STATE_BYTES_PER_PACKET = 32 * 1024;
@@ -32,7 +40,9 @@ final class AntiEntropyExchanger {
         return nextExchangeNanos;
     }
 
-    /** Whether this node's turn has come. */
+    /**
+     * Starts the periodic exchange and expires old tombstones if the interval has elapsed, and returns whether it had.
+     */
     boolean tick(long nowNanos) {
         if (nowNanos - nextExchangeNanos < 0) {
             return false;
@@ -46,7 +56,10 @@ final class AntiEntropyExchanger {
         return true;
     }
 
-    /** Looks at the digest in an ack: if it has differed for as long as gossip may take, an exchange begins. */
+    /**
+     * Compares the digest from an ack with the local one. Starts an exchange if digests have differed, and the local
+     * table has not changed, for long enough that gossip should have settled.
+     */
     void onDigestReceived(long nowNanos, NodeId from, long remoteDigest) {
         if (remoteDigest == state.digest() || !state.isEnabled(SwimRule.DIGESTS)) {
             hasDigestMismatch = false;
@@ -63,18 +76,21 @@ final class AntiEntropyExchanger {
         }
     }
 
-    /** Twice as long as one update is passed on. */
+    /** Returns twice the time for which one update is gossiped. */
     private long gossipSettleTimeNanos() {
         return 2L * state.retransmitLimit() * state.settings.gossip().interval().toNanos();
     }
 
-    /** Sends the sums of all buckets to {@code partner}. */
+    /** Starts an exchange by sending all bucket checksums to {@code partner}. */
     void startExchange(NodeId partner) {
         state.increment(SwimCounter.EXCHANGES);
         state.sendWithoutQueuedGossip(partner, new SwimMessage.BucketChecksums(bucketChecksums()), List.of(state.self));
     }
 
-    /** Answers with the facts of the buckets that differ, and asks for the sender's; at most twice a period for each. */
+    /**
+     * Replies with the member states in the buckets that differ, and requests the sender's states for them. Each peer
+     * is served at most twice per protocol period.
+     */
     void onBucketChecksums(long nowNanos, NodeId from, List<Integer> remoteChecksums) {
         if (!tryAcquireRequestPermit(nowNanos, from)) {
             return;
@@ -91,7 +107,7 @@ final class AntiEntropyExchanger {
         }
     }
 
-    /** Sends what {@code from} wants in return for its own facts; at most twice a period. */
+    /** Performs the last step of an exchange. Each peer is served at most twice per protocol period. */
     void sendRequestedBuckets(long nowNanos, NodeId from, List<Integer> requestedBuckets) {
         if (!requestedBuckets.isEmpty() && tryAcquireRequestPermit(nowNanos, from)) {
             sendBucketStates(from, requestedBuckets, List.of());
@@ -108,7 +124,10 @@ final class AntiEntropyExchanger {
         return true;
     }
 
-    /** Sends all facts of {@code buckets}, and asks for {@code requestedBuckets} in the last packet. */
+    /**
+     * Sends all member states in {@code buckets}, split into packets. The last packet requests {@code requestedBuckets}
+     * in return.
+     */
     private void sendBucketStates(NodeId to, List<Integer> buckets, List<Integer> requestedBuckets) {
         Set<Integer> selectedBuckets = new TreeSet<>(buckets);
         List<MemberState> batch = new ArrayList<>();

@@ -9,12 +9,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The updates to be passed on as gossip: first those sent least often, among these accusations and endings before
- * births, and then the newest (SWIM section 4.1). A newer fact about a node replaces the older. Work is in proportion
- * to what is sent. Not thread safe.
+ * The queue of membership updates to piggyback on outgoing packets (SWIM section 4.1).
+ *
+ * <p>Updates with the fewest transmissions are sent first. Among those, new updates are sent newest first, and
+ * retransmissions of any other status precede those of ALIVE. A new update about a node supersedes the queued one,
+ * which is removed lazily, so the cost is proportional to the number of updates sent. Not thread safe.
  */
 final class GossipQueue {
-    /** The most facts in one packet. */
     static final int MAX_UPDATES_PER_PACKET = 32;
 
     private static final int STALE_ENTRY_ALLOWANCE = 64;
@@ -44,7 +45,7 @@ final class GossipQueue {
         return latestByNode.isEmpty();
     }
 
-    /** Queues {@code memberState}, to be sent from the start; what was queued about the same node is dropped. */
+    /** Queues an update with a transmit count of zero, superseding any queued update about the same node. */
     void add(MemberState memberState) {
         GossipUpdate update = new GossipUpdate(memberState);
         latestByNode.put(memberState.node(), update);
@@ -56,12 +57,14 @@ final class GossipQueue {
         }
     }
 
-    /** How many places are taken: those of current facts and those of replaced ones that were not met yet. */
+    /** Returns the number of queue entries, including superseded ones that have not been removed yet. */
     int entryCount() {
         return entryCount;
     }
 
-    /** Starts all counts again: what the rule {@link SwimRule#KEEP_TRANSMIT_COUNTS} forbids. */
+    /**
+     * Resets all transmit counts to zero. Used only by simulations that disable {@link SwimRule#KEEP_TRANSMIT_COUNTS}.
+     */
     void resetTransmitCounts() {
         List<GossipUpdate> all = new ArrayList<>();
         queuesByTransmitCount.forEach(queue -> {
@@ -74,10 +77,11 @@ final class GossipQueue {
     }
 
     /**
-     * Takes what fits and counts it as sent once more; a fact that was sent {@code retransmitLimit} times is dropped.
+     * Appends the highest-priority updates that fit and increments their transmit counts. An update leaves the queue
+     * after {@code retransmitLimit} transmissions.
      *
-     * @param budgetBytes how many bytes the facts may take together
-     * @param packet what the packet carries already, and does not take again
+     * @param budgetBytes the maximum total encoded size of the appended updates
+     * @param packet the packet's updates; those that it already contains are not added again
      */
     void fillPacket(int budgetBytes, int retransmitLimit, List<MemberState> packet) {
         List<GossipUpdate> selected = new ArrayList<>();

@@ -6,9 +6,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The probes that a node makes as a helper of others (SWIM section 3.1). Not thread safe. */
+/**
+ * Performs the helper's side of indirect probes: it pings a target on behalf of another node (SWIM section 3.1). Not
+ * thread safe.
+ */
 final class IndirectProber {
-    /** The most that are under way. */
     static final int MAX_IN_FLIGHT = 256;
 
     private final SwimState state;
@@ -43,7 +45,10 @@ final class IndirectProber {
         this.state = state;
     }
 
-    /** Probes {@code target} for {@code requester}. */
+    /**
+     * Pings the target of {@code request} on behalf of {@code requester}. The request is dropped if too many are in
+     * flight.
+     */
     void start(long nowNanos, NodeId requester, SwimMessage.IndirectPing request) {
         if (probes.size() >= MAX_IN_FLIGHT) {
             state.increment(SwimCounter.RELAYS_REFUSED);
@@ -63,7 +68,7 @@ final class IndirectProber {
         state.send(request.target(), new SwimMessage.Ping(sequence, request.target()));
     }
 
-    /** Ends the probe of {@code target} under {@code sequence}; null if there is none. */
+    /** Removes and returns the probe with this sequence number and target, or returns null if there is none. */
     @Nullable
     IndirectProbe complete(long sequence, NodeId target) {
         IndirectProbe probe = probes.get(sequence);
@@ -77,7 +82,7 @@ final class IndirectProber {
         }
     }
 
-    /** When a tick is due, at {@code latestNanos} or before. */
+    /** Returns the earliest nack or expiry deadline, or {@code latestNanos} if that is earlier. */
     long nextTickNanos(long latestNanos) {
         long next = latestNanos;
         for (IndirectProbe probe : probes.values()) {
@@ -86,7 +91,9 @@ final class IndirectProber {
         return next;
     }
 
-    /** The nack leaves at 80 % of the timeout; an ack that arrives later is still passed on (Lifeguard section IV.A). */
+    /**
+     * Sends a nack at 80% of the probe timeout. An ack that arrives later is still forwarded (Lifeguard section IV.A).
+     */
     private void sendNackIfDue(long nowNanos, IndirectProbe probe) {
         if (!probe.isNackSent && nowNanos - probe.nackDueNanos >= 0) {
             probe.isNackSent = true;

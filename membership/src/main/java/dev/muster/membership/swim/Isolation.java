@@ -1,9 +1,12 @@
 package dev.muster.membership.swim;
 
-/** Whether this node hears anyone. */
+/** Whether the local node is receiving failure detection traffic from any other node. */
 public enum Isolation {
-    /** It does. */
+    /** The node has recently received a packet from another node, or has no peers to expect one from. */
     CONNECTED,
-    /** It does not, for longer than a suspicion lasts; so it can accuse nobody, and may be the one that is cut off. */
+    /**
+     * The node has received nothing from any peer for at least the minimum suspicion timeout. It may itself be cut off
+     * from the network, so it does not mark other nodes unreachable.
+     */
     ISOLATED
 }

@@ -1,9 +1,11 @@
 package dev.muster.membership.swim;
 
 /**
- * The time during which this node demonstrably ran and heard others. Silence counts up to a limit, then not at all; a
- * stall does not count. By this clock suspicions age, so that whoever was paused or cut off gives every suspect its full
- * time to refute once it hears again.
+ * A clock that advances only while this node is running and receiving packets. It stops once a silence reaches a limit,
+ * and it excludes stalls of this process.
+ *
+ * <p>Suspicion timeouts use this clock. A node that was paused or cut off therefore still gives every suspect the full
+ * time to refute after it recovers.
  */
 final class LiveClock {
     private final long maxSilenceNanos;
@@ -17,7 +19,7 @@ final class LiveClock {
         this.lastPacketNanos = nowNanos;
     }
 
-    /** Another node was heard. */
+    /** Records that a packet arrived from another node. */
     void recordPacket(long nowNanos) {
         liveNanos = liveTimeNanos(nowNanos);
         lastPacketNanos = nowNanos;
@@ -25,27 +27,30 @@ final class LiveClock {
         packetCount++;
     }
 
-    /** This node did not run for the last {@code durationNanos}. */
+    /** Records that this process was stalled for the given time, ending now. */
     void recordStall(long durationNanos) {
         stalledNanos += durationNanos;
     }
 
-    /** Live time now. */
+    /** Returns the current reading of this clock. */
     long liveTimeNanos(long nowNanos) {
         return liveNanos + Math.min(silenceNanos(nowNanos), maxSilenceNanos);
     }
 
-    /** How long nobody was heard while this node ran. */
+    /** Returns the time since the last packet, excluding stalls. */
     long silenceNanos(long nowNanos) {
         return Math.max(0, nowNanos - lastPacketNanos - stalledNanos);
     }
 
-    /** How often another node was heard. */
+    /** Returns the number of packets recorded so far. */
     long packetCount() {
         return packetCount;
     }
 
-    /** How long until live time is {@code targetLiveNanos}; {@code Long.MAX_VALUE} when it will not be without hearing. */
+    /**
+     * Returns the time until this clock reaches {@code targetLiveNanos}, or {@code Long.MAX_VALUE} if it would stop
+     * before then unless a packet arrives.
+     */
     long nanosUntil(long nowNanos, long targetLiveNanos) {
         long remainingNanos = targetLiveNanos - liveTimeNanos(nowNanos);
         return remainingNanos <= Math.max(0, maxSilenceNanos - silenceNanos(nowNanos))
@@ -53,7 +58,7 @@ final class LiveClock {
                 : Long.MAX_VALUE;
     }
 
-    /** Comparison of instants on a clock that may wrap, so by subtraction. */
+    /** Compares {@code System.nanoTime()} values by subtraction, which remains correct when they overflow. */
     static final class Instants {
         private Instants() {}
 

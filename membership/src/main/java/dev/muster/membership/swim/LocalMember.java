@@ -4,7 +4,10 @@ import dev.muster.membership.swim.MemberState.Metadata;
 import dev.muster.membership.swim.SwimMessage.RecipientStatus;
 import java.util.List;
 
-/** What this node says of itself: its metadata, that it leaves, and the refutation of what others say. Not thread safe. */
+/**
+ * Maintains this node's own member state: it publishes metadata, announces leaving, and refutes suspicions and other
+ * incorrect updates about this node. Not thread safe.
+ */
 final class LocalMember {
     private static final int MIN_LEAVE_RECIPIENTS = 4;
 
@@ -40,13 +43,15 @@ final class LocalMember {
         }
     }
 
-    /** Spreads what this node says of itself. */
     private void gossipOwnState(long nowNanos) {
         state.lastChangeNanos = nowNanos;
         state.queueForGossip(state.self);
     }
 
-    /** What others say of this node. */
+    /**
+     * Handles an update about this node. A final status expels the node. A suspicion, or an incarnation, leaving flag
+     * or metadata that this node did not publish, is overridden with a higher incarnation or version.
+     */
     void onUpdateAboutSelf(long nowNanos, MemberState update) {
         if (update.status().isFinal()) {
             expel(update);
@@ -65,7 +70,7 @@ final class LocalMember {
         }
     }
 
-    /** What an answering node believes of this one. */
+    /** Refutes a suspicion of this node that the sender of an ack reported. */
     void onRecipientStatus(long nowNanos, RecipientStatus recipientStatus) {
         boolean isSuspected =
                 recipientStatus.status() == Status.SUSPECT || recipientStatus.status() == Status.UNREACHABLE;
@@ -75,7 +80,10 @@ final class LocalMember {
         }
     }
 
-    /** Others hold this run for gone: said once. A node that leaves has said so itself. */
+    /**
+     * Emits {@link SwimOutput.Expelled} at most once. LEFT is ignored while this node is leaving, because it is
+     * expected then.
+     */
     private void expel(MemberState update) {
         if (!isExpelled && !(update.status() == Status.LEFT && state.self.isLeaving())) {
             isExpelled = true;
@@ -83,7 +91,10 @@ final class LocalMember {
         }
     }
 
-    /** Raises this node's incarnation above the accusation, and counts that against its health, once for each (SWIM 4.2). */
+    /**
+     * Raises the incarnation above that of the suspicion (SWIM section 4.2). Each refuted incarnation worsens local
+     * health by one.
+     */
     private void refute(long nowNanos, MemberState suspicion) {
         if (suspicion.incarnation() < state.self.incarnation() || !state.isEnabled(SwimRule.REFUTATION)) {
             return;
@@ -94,7 +105,10 @@ final class LocalMember {
         }
     }
 
-    /** Outbids what was said of this node. One that has come to the last incarnation must start anew, as another run. */
+    /**
+     * Raises this node's incarnation above that of the update. If the maximum incarnation has been reached, expels this
+     * node instead and returns false; the process must then restart with a new uid.
+     */
     private boolean tryRaiseIncarnation(long nowNanos, MemberState update) {
         if (update.incarnation() >= Swim.MAX_INCARNATION) {
             expel(update);

@@ -5,18 +5,19 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What is believed of one node: what a table holds and what gossip carries.
+ * The state of one member as seen by a node. The member table stores these values, and gossip carries them as updates.
  *
- * <p>Facts about one node form a join semilattice: {@link #merge} is commutative, associative and idempotent, so nodes
- * that have heard the same facts in any order believe the same.
+ * <p>The states of one member form a join semilattice: {@link #merge} is commutative, associative and idempotent, so
+ * nodes that receive the same updates in any order converge.
  *
- * @param node whom it is about
- * @param startTimeMillis when that run started, by its own wall clock, 0 or more: for people, and decides nothing, as wall clocks jump
- * @param incarnation raised by the node itself to refute, 0 or more
- * @param status what is believed
- * @param isLeaving whether the node says at this incarnation that it is leaving
- * @param suspectingNodes who has seen it miss a probe; none unless it is suspect or unreachable
- * @param metadata what it says of itself
+ * @param node the member that this state describes
+ * @param startTimeMillis the member's start time on its own wall clock, 0 or more; for display only, because wall
+ *     clocks can jump
+ * @param incarnation the number that the member raises to refute a suspicion, 0 or more
+ * @param status the liveness status
+ * @param isLeaving whether the member has announced, at this incarnation, that it is leaving
+ * @param suspectingNodes the nodes whose probes of the member failed; empty unless it is suspect or unreachable
+ * @param metadata the data that the member publishes about itself
  */
 public record MemberState(
         NodeId node,
@@ -26,7 +27,6 @@ public record MemberState(
         boolean isLeaving,
         SuspectingNodes suspectingNodes,
         Metadata metadata) {
-    /** Checks the numbers, and that only a suspect or unreachable node has suspecting nodes. */
     public MemberState {
         if (startTimeMillis < 0) {
             throw new IllegalArgumentException("startTimeMillis must be at least 0, was " + startTimeMillis);
@@ -40,61 +40,65 @@ public record MemberState(
         }
     }
 
-    /** A node that has just started. */
+    /** Returns the initial state of a node: alive at incarnation 0, without metadata. */
     public static MemberState alive(NodeId node, long startTimeMillis) {
         return new MemberState(node, startTimeMillis, 0, Status.ALIVE, false, SuspectingNodes.NONE, Metadata.EMPTY);
     }
 
-    /** The same node, believed to be alive at {@code newIncarnation}. */
+    /** Returns a copy that is alive at the given incarnation. */
     public MemberState aliveAt(long newIncarnation) {
         return new MemberState(
                 node, startTimeMillis, newIncarnation, Status.ALIVE, isLeaving, SuspectingNodes.NONE, metadata);
     }
 
-    /** The same incarnation, accused by {@code suspecters}. */
+    /** Returns a copy that is suspected by the given nodes, at the same incarnation. */
     public MemberState suspectedBy(SuspectingNodes suspecters) {
         return new MemberState(node, startTimeMillis, incarnation, Status.SUSPECT, isLeaving, suspecters, metadata);
     }
 
-    /** The same incarnation, which did not refute. */
+    /** Returns a copy that is unreachable, at the same incarnation. */
     public MemberState asUnreachable() {
         return new MemberState(
                 node, startTimeMillis, incarnation, Status.UNREACHABLE, isLeaving, suspectingNodes, metadata);
     }
 
-    /** The same node, gone for ever. */
+    /** Returns a copy with the given status, which should be LEFT or REMOVED. */
     public MemberState withFinalStatus(Status finalStatus) {
         return new MemberState(
                 node, startTimeMillis, incarnation, finalStatus, isLeaving, SuspectingNodes.NONE, metadata);
     }
 
-    /** Whether the node is suspect or unreachable. */
     boolean isSuspectOrUnreachable() {
         return status == Status.SUSPECT || status == Status.UNREACHABLE;
     }
 
-    /** Whether a node can reach these numbers in its life; higher ones were made up. */
+    /**
+     * Returns whether the incarnation and metadata version are low enough for a real node to reach. Higher values are
+     * corrupt or forged.
+     */
     boolean isPlausible() {
         return incarnation <= Swim.MAX_INCARNATION && metadata.version() <= Swim.MAX_INCARNATION;
     }
 
-    /** The same node, on its way out. */
+    /** Returns a copy with the leaving flag set. */
     public MemberState asLeaving() {
         return new MemberState(node, startTimeMillis, incarnation, status, true, suspectingNodes, metadata);
     }
 
-    /** The same belief with other metadata. */
+    /** Returns a copy with the given metadata. */
     public MemberState withMetadata(Metadata newMetadata) {
         return new MemberState(node, startTimeMillis, incarnation, status, isLeaving, suspectingNodes, newMetadata);
     }
 
     /**
-     * What both together say. The final states beat all; then a higher incarnation beats a lower one; at equal
-     * incarnations unreachable beats suspect beats alive (SWIM section 4.2, with the two differences that unreachable is
-     * not final and that a final state needs a reason other than silence). Two suspicions of one incarnation unite their
-     * suspecting nodes.
+     * Merges two states of the same member.
      *
-     * @throws IllegalArgumentException if {@code other} is about another node
+     * <p>A final status wins over any other. Otherwise, the higher incarnation wins, and at equal incarnations
+     * UNREACHABLE wins over SUSPECT, which wins over ALIVE. If incarnation and status are equal, the sets of suspecting
+     * nodes are combined. This follows SWIM section 4.2, except that UNREACHABLE is not final and missed probes alone
+     * never lead to a final status.
+     *
+     * @throws IllegalArgumentException if {@code other} describes a different node
      */
     public MemberState merge(MemberState other) {
         if (!node.equals(other.node)) {
@@ -113,7 +117,10 @@ public record MemberState(
                 metadata.compareTo(other.metadata) >= 0 ? metadata : other.metadata);
     }
 
-    /** Whether this belief replaces {@code current}; equal ones do not replace each other. */
+    /**
+     * Returns whether this state takes precedence over {@code current}. States of equal rank do not override each
+     * other.
+     */
     public boolean overrides(MemberState current) {
         if (status.isFinal() || current.status.isFinal()) {
             return status.compareTo(current.status) > 0;
@@ -124,7 +131,7 @@ public record MemberState(
         return status.compareTo(current.status) > 0;
     }
 
-    /** A node says at its newest incarnation whether it is leaving; so it can contradict who says so for it. */
+    /** The flag of the higher incarnation wins, so that a node can refute a false claim that it is leaving. */
     private boolean mergeLeavingFlag(MemberState other) {
         if (incarnation == other.incarnation) {
             return isLeaving || other.isLeaving;
@@ -137,14 +144,17 @@ public record MemberState(
     }
 
     /**
-     * The uids of the nodes that have seen a suspect miss a probe, each for itself. Only the {@link #MAX_SIZE} smallest are kept:
-     * a cut by order rather than by arrival keeps the union commutative, associative and idempotent. Immutable.
+     * An immutable set of the uids of nodes whose own probe of a suspect failed. Only the {@link #MAX_SIZE} smallest
+     * uids are kept. Truncating by value rather than by arrival order keeps the union commutative, associative and
+     * idempotent.
      */
     public static final class SuspectingNodes {
-        /** The first suspecting node and the confirmations that can shorten a suspicion (Lifeguard's K = 3). */
+        /**
+         * Allows for the first suspecting node plus the confirmations that can shorten a suspicion (Lifeguard's K = 3).
+         */
         public static final int MAX_SIZE = 4;
 
-        /** No suspecting node. */
+        /** The empty set. */
         public static final SuspectingNodes NONE = new SuspectingNodes(new long[0]);
 
         private final long[] uids;
@@ -153,7 +163,7 @@ public record MemberState(
             this.uids = uids;
         }
 
-        /** Those of {@code uids} that are kept. */
+        /** Returns the set of the {@link #MAX_SIZE} smallest distinct values in {@code uids}. */
         public static SuspectingNodes of(long... uids) {
             return uids.length == 0
                     ? NONE
@@ -164,7 +174,7 @@ public record MemberState(
                             .toArray());
         }
 
-        /** The suspecting nodes of both. */
+        /** Returns the union of both sets, truncated to the {@link #MAX_SIZE} smallest uids. */
         public SuspectingNodes union(SuspectingNodes other) {
             if (other.uids.length == 0 || Arrays.equals(uids, other.uids)) {
                 return this;
@@ -174,17 +184,16 @@ public record MemberState(
             return of(combined);
         }
 
-        /** How many there are, 0 to {@link #MAX_SIZE}. */
+        /** Returns the number of suspecting nodes, from 0 to {@link #MAX_SIZE}. */
         public int size() {
             return uids.length;
         }
 
-        /** Whether a node is among them. */
         public boolean contains(long uid) {
             return Arrays.binarySearch(uids, uid) >= 0;
         }
 
-        /** Their uids, ascending. */
+        /** Returns the uids in ascending order. */
         public List<Long> uids() {
             return Arrays.stream(uids).boxed().toList();
         }
@@ -206,20 +215,23 @@ public record MemberState(
     }
 
     /**
-     * What a node says of itself besides being alive. Its version is its own and not the incarnation, so that describing
-     * oneself anew refutes nothing. Immutable.
+     * Immutable, opaque data that a node publishes about itself. It is versioned separately from the incarnation, so
+     * that changing it does not refute a suspicion.
      */
     public static final class Metadata implements Comparable<Metadata> {
-        /** The most bytes a node may say of itself. */
+        /** The maximum size of the content. */
         public static final int MAX_BYTES = 512;
 
-        /** Nothing said yet. */
+        /** The initial metadata: version 0 with no content. */
         public static final Metadata EMPTY = new Metadata(0, new byte[0]);
 
         private final long version;
         private final byte[] bytes;
 
-        /** Version {@code version}, 0 or more, of at most {@link #MAX_BYTES} bytes, which are copied. */
+        /**
+         * Creates metadata from a non-negative version and a copy of {@code bytes}, which may be at most
+         * {@link #MAX_BYTES} long.
+         */
         public Metadata(long version, byte[] bytes) {
             if (version < 0) {
                 throw new IllegalArgumentException("version must be at least 0, was " + version);
@@ -231,27 +243,30 @@ public record MemberState(
             this.bytes = bytes.clone();
         }
 
-        /** Raised by the node with each change. */
+        /** Returns the version, which the owning node increments with each change. */
         public long version() {
             return version;
         }
 
-        /** The same content as the version after {@code other}'s. */
+        /** Returns the same content with a version one higher than that of {@code other}. */
         Metadata withVersionAfter(Metadata other) {
             return new Metadata(other.version + 1, bytes);
         }
 
-        /** The content, copied. */
+        /** Returns a copy of the content. */
         public byte[] bytes() {
             return bytes.clone();
         }
 
-        /** How long the content is. */
+        /** Returns the size of the content in bytes. */
         public int size() {
             return bytes.length;
         }
 
-        /** By version, then content, so that two contents under one version converge wherever they meet. */
+        /**
+         * Orders by version and then by content, so that all nodes pick the same winner if two contents have the same
+         * version.
+         */
         @Override
         public int compareTo(Metadata other) {
             int byVersion = Long.compare(version, other.version);

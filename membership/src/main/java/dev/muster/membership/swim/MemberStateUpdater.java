@@ -13,23 +13,44 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * What a node makes of what it hears of others: the precedence of facts, suspicions and their end.
- * Every cell of the table in docs/internals/failure-detection.md is a test of this class. Not thread safe.
+ * Applies membership updates to the member table, and starts, confirms and expires suspicions.
+ *
+ * <p>An update about a known member is merged by {@link MemberState#merge}. If that changes the member's state, the
+ * change is stored, queued for gossip and reported as an output. This class also handles the cases that a merge does
+ * not cover: updates about this node (delegated to {@link LocalMember}), about unknown nodes, about nodes with a
+ * tombstone, and about a different uid at a known address.
+ *
+ * <pre>
+ * ALIVE --failed probe--&gt; SUSPECT --suspicion timeout--&gt; UNREACHABLE
+ *   ^                        |                                |
+ *   +------------------------+---- higher incarnation --------+
+ *
+ * any status --&gt; LEFT or REMOVED (final; only a tombstone is kept)
+ * </pre>
+ *
+ * <p>The full precedence table is in docs/internals/failure-detection.md, and every cell of it is tested. Not thread
+ * safe.
  */
 final class MemberStateUpdater {
-    /** How a fact came here. */
+    /** The channel through which an update arrived. */
     enum Origin {
-        /** As gossip, beside a message, or by the incarnation that the message bears. */
+        /** Piggybacked on a message, or derived from the sender's incarnation in the packet header. */
         GOSSIP,
-        /** In an exchange; it may be old. */
+        /** Received in an anti-entropy exchange, so it may be stale. */
         EXCHANGE,
-        /** In the exchange that follows on joining: known to all others already. */
+        /**
+         * Received in an exchange shortly after this node started. The other members already have it, so new members
+         * are not gossiped.
+         */
         INITIAL_EXCHANGE
     }
 
-    /** While this many updates wait, no hearsay about unknown nodes is added. */
+    /**
+     * Once the gossip queue has this many updates, unverified tombstones and responses to stale updates are no longer
+     * queued.
+     */
     private static final int MAX_QUEUE_SIZE_FOR_TOMBSTONE_GOSSIP = 256;
-    /** The most nodes that are told something in one period. */
+
     private static final int MAX_ECHOES_PER_PERIOD = 256;
 
     private static final long NEVER_NANOS = Long.MAX_VALUE / 4;
@@ -43,7 +64,7 @@ final class MemberStateUpdater {
     private final Set<NodeId> echoRecipients = new HashSet<>();
     private long echoPeriodStartNanos;
 
-    /** Calls {@code onMemberAdded} with each node that is new. */
+    /** Creates an updater that calls {@code onMemberAdded} for each node that it adds to the member table. */
     MemberStateUpdater(SwimState state, PeerLocator locator, Consumer<MemberState> onMemberAdded, long nowNanos) {
         this.state = state;
         this.localMember = new LocalMember(state);
@@ -52,7 +73,7 @@ final class MemberStateUpdater {
         this.echoPeriodStartNanos = nowNanos;
     }
 
-    /** Takes a fact for what it is worth. */
+    /** Validates an update about any node, including this one, and applies it according to the precedence rules. */
     void applyUpdate(long nowNanos, MemberState received, Origin origin) {
         if (!received.isPlausible()) {
             state.increment(SwimCounter.IMPLAUSIBLE_FACTS);
@@ -78,7 +99,10 @@ final class MemberStateUpdater {
         }
     }
 
-    /** A packet is proof that its sender lives in its incarnation; one who speaks as if it were not accused is told. */
+    /**
+     * Treats a packet as proof that its sender is alive at the incarnation in the header. If the sender is still
+     * suspect or unreachable afterward, its state is echoed back so that it can refute.
+     */
     void recordSenderAlive(long nowNanos, Packet packet) {
         MemberState current = state.table.find(packet.from());
         if (current == null) {
@@ -100,7 +124,7 @@ final class MemberStateUpdater {
         }
     }
 
-    /** Sends {@code update} to the node that should know it, once a period at most. */
+    /** Sends a node the state that is stored for it, at most once per node and protocol period. */
     void echoState(long nowNanos, NodeId to, MemberState update) {
         if (nowNanos - echoPeriodStartNanos >= state.protocolPeriodNanos) {
             echoRecipients.clear();
@@ -112,7 +136,11 @@ final class MemberStateUpdater {
         }
     }
 
-    /** This node itself found {@code target} silent. */
+    /**
+     * Suspects {@code target} after a probe by this node failed, and optionally asks other members to confirm the
+     * suspicion. Does nothing if the target's incarnation has changed since the probe started or it is already
+     * unreachable.
+     */
     void suspectAfterFailedProbe(long nowNanos, NodeId target, long incarnation, boolean askWitnesses) {
         MemberState current = state.table.find(target);
         if (current == null || current.incarnation() != incarnation || current.status() == Status.UNREACHABLE) {
@@ -136,7 +164,6 @@ final class MemberStateUpdater {
         }
     }
 
-    /** Ends the suspicions whose time is over. */
     void markOverdueSuspectsUnreachable(long nowNanos) {
         for (NodeId suspect : suspicions.overdueSuspects(suspicionClockNanos(nowNanos))) {
             MemberState current = state.table.find(suspect);
@@ -148,7 +175,10 @@ final class MemberStateUpdater {
         }
     }
 
-    /** How long until a suspicion ends, unless something is heard before. */
+    /**
+     * Returns the time until the next suspicion times out, or {@link #NEVER_NANOS} if none can time out unless a packet
+     * arrives.
+     */
     long nanosUntilNextSuspicionTimeout(long nowNanos) {
         long deadlineNanos = suspicions.earliestDeadlineNanos();
         if (deadlineNanos == Long.MAX_VALUE) {
@@ -164,13 +194,16 @@ final class MemberStateUpdater {
         return state.isEnabled(SwimRule.LIVE_CLOCK) ? state.clock.liveTimeNanos(nowNanos) : nowNanos;
     }
 
-    /** The cluster removed {@code node}. */
+    /**
+     * Handles the removal of {@code node} from the cluster. Its status becomes LEFT if it announced that it was
+     * leaving, and REMOVED otherwise.
+     */
     void removeMember(long nowNanos, NodeId node) {
         MemberState current = state.table.find(node);
         markFinal(nowNanos, node, current != null && current.isLeaving() ? Status.LEFT : Status.REMOVED);
     }
 
-    /** Forgets nodes that are unreachable for as long as a tombstone lives and that the cluster does not know. */
+    /** Drops nodes that are not cluster members and have been unreachable for longer than the tombstone lifetime. */
     void evictUnreachableNonMembers(long nowNanos, Predicate<NodeId> isMember) {
         List<MemberState> expired = new ArrayList<>();
         long retentionNanos = state.settings.exchange().tombstoneLife().toNanos();
@@ -186,7 +219,7 @@ final class MemberStateUpdater {
         }
     }
 
-    /** Another run listens at the address of {@code node}. */
+    /** Marks {@code node} as removed because a process with a different uid now listens at its address. */
     void removeReplacedNode(long nowNanos, NodeId node) {
         markFinal(nowNanos, node, Status.REMOVED);
     }
@@ -200,7 +233,10 @@ final class MemberStateUpdater {
         }
     }
 
-    /** Without the rule that runs differ: as if the fact were about the run that is known. */
+    /**
+     * If {@link SwimRule#DISTINGUISH_UIDS} is disabled (simulations only), rewrites the update to refer to the node
+     * already known at that address.
+     */
     private MemberState ignoreUidIfRuleDisabled(MemberState update) {
         if (state.isEnabled(SwimRule.DISTINGUISH_UIDS)) {
             return update;
@@ -220,7 +256,7 @@ final class MemberStateUpdater {
                 update.metadata());
     }
 
-    /** A fact about another run at this node's own address: it has ended, as this one listens there. */
+    /** Records a tombstone for the other node. It must have terminated, because this node listens at its address. */
     private void onOtherUidAtOwnAddress(long nowNanos, MemberState update) {
         addUnverifiedTombstone(nowNanos, update.status().isFinal() ? update : update.withFinalStatus(Status.REMOVED));
     }
@@ -249,7 +285,10 @@ final class MemberStateUpdater {
         }
     }
 
-    /** Of two runs at one address one has ended; which, hearsay and wall clocks cannot say, so the address is asked. */
+    /**
+     * Of two nodes with the same address, one has terminated. Neither gossip nor wall clocks can reliably determine
+     * which, so this method pings the address.
+     */
     private void onOtherUidAtKnownAddress(long nowNanos, MemberState update) {
         if (update.status().isFinal()) {
             addUnverifiedTombstone(nowNanos, update);
@@ -290,7 +329,7 @@ final class MemberStateUpdater {
         }
     }
 
-    /** Whether nothing but the suspecting nodes differ: of no account in SWIM without Lifeguard's confirmations. */
+    /** Such a difference is a Lifeguard confirmation, which plain SWIM ignores. */
     private static boolean differsOnlyInSuspectingNodes(MemberState current, MemberState merged) {
         return merged.status() == current.status()
                 && merged.incarnation() == current.incarnation()
@@ -298,7 +337,10 @@ final class MemberStateUpdater {
                 && merged.metadata().equals(current.metadata());
     }
 
-    /** Death that is learned in an exchange may be old: it accuses, and the node may refute. */
+    /**
+     * Downgrades UNREACHABLE to SUSPECT if it arrived in an exchange. The state may be stale, so the node gets a chance
+     * to refute it.
+     */
     private MemberState downgradeIfStale(MemberState current, MemberState update, Origin origin) {
         boolean mayBeStale = origin == Origin.EXCHANGE || origin == Origin.INITIAL_EXCHANGE;
         boolean becomesUnreachable = update.status() == Status.UNREACHABLE && current.status() != Status.UNREACHABLE;
@@ -307,7 +349,7 @@ final class MemberStateUpdater {
                 : update;
     }
 
-    /** Replaces {@code before} by {@code after} with all that follows from it. */
+    /** Stores a member's new state, updates its suspicion timer, gossips the change and emits an output. */
     private void applyTransition(long nowNanos, MemberState before, MemberState after) {
         state.lastChangeNanos = nowNanos;
         if (after.status().isFinal()) {
@@ -362,7 +404,7 @@ final class MemberStateUpdater {
         suspicions.setConfirmations(after.node(), after.suspectingNodes().size() - 1);
     }
 
-    /** Lifeguard's K, or 0 when there are too few others to confirm. */
+    /** Returns Lifeguard's K, or 0 if the cluster is too small to provide that many confirmations. */
     private int expectedConfirmations() {
         int configured = state.settings.suspicion().confirmations();
         return state.clusterSize() - 2 < configured ? 0 : configured;
@@ -375,7 +417,10 @@ final class MemberStateUpdater {
         state.queueForGossip(tombstone);
     }
 
-    /** Of a node that was never known here: remembered, and passed on only while few other updates wait. */
+    /**
+     * Records the tombstone of a node that was never in the member table. It is gossiped only while the gossip queue is
+     * short.
+     */
     private void addUnverifiedTombstone(long nowNanos, MemberState tombstone) {
         if (state.isEnabled(SwimRule.TOMBSTONES)) {
             state.table.addUnverifiedTombstone(tombstone, nowNanos);

@@ -14,15 +14,21 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The facts about other nodes, one for each address, with sums over them that are kept up to date, and the tombstones of
- * those that are gone. About 20 bytes for each node beside the fact itself. Not thread safe: the machine owns it.
+ * Stores the states of the other members, one per address, and the tombstones of nodes that have left or been removed.
+ * It also maintains the digest and bucket checksums for anti-entropy incrementally.
+ *
+ * <p>The states are in a dense array, for random selection, with an open-addressing index by address. The overhead is
+ * about 20 bytes per member. Not thread safe.
  */
 final class MemberTable {
-    /** The most tombstones of nodes that were known here; beyond it the oldest is dropped. */
+    /** The limit for tombstones of former members. When it is exceeded, the oldest is evicted. */
     static final int MAX_TOMBSTONES = 16_384;
-    /** The most tombstones of nodes that were only heard of; they do not push out the others. */
+    /**
+     * The limit for tombstones of nodes known only from gossip. They are stored separately, so they cannot evict those
+     * of former members.
+     */
     static final int MAX_UNVERIFIED_TOMBSTONES = 1_024;
-    /** The most nodes; beyond it new ones are turned away. */
+    /** When the table has this many members, new nodes are rejected. */
     static final int MAX_MEMBERS = 65_536;
 
     private record Tombstone(MemberState memberState, long createdNanos) {}
@@ -43,7 +49,7 @@ final class MemberTable {
         return size;
     }
 
-    /** How many of them are alive or suspect. */
+    /** Returns the number of members that are alive or suspect. */
     int reachableCount() {
         return reachableCount;
     }
@@ -52,21 +58,24 @@ final class MemberTable {
         return Objects.requireNonNull(states[position]);
     }
 
-    /** What is known of whichever run is held at the address of {@code node}. */
+    /**
+     * Returns the state of the member with the host and port of {@code node}, whatever its uid, or null if there is
+     * none.
+     */
     @Nullable
     MemberState findByAddress(NodeId node) {
         int slot = slotOf(node);
         return index[slot] == EMPTY_SLOT ? null : get(index[slot]);
     }
 
-    /** What is known of this very run. */
+    /** Returns the state of exactly this node, including its uid, or null if there is none. */
     @Nullable
     MemberState find(NodeId node) {
         MemberState current = findByAddress(node);
         return current != null && current.node().equals(node) ? current : null;
     }
 
-    /** Adds the fact, or replaces the one about the same address. */
+    /** Adds a member state, replacing any with the same address. */
     void put(MemberState memberState) {
         int slot = slotOf(memberState.node());
         if (index[slot] == EMPTY_SLOT) {
@@ -83,7 +92,7 @@ final class MemberTable {
         updateAggregates(memberState, 1);
     }
 
-    /** Takes out what is held at the address of {@code node}. */
+    /** Removes the member at the address of {@code node}, whatever its uid. */
     void remove(NodeId node) {
         int slot = slotOf(node);
         int position = index[slot];
@@ -101,25 +110,25 @@ final class MemberTable {
         states[last] = null;
     }
 
-    /** The proof that a run is gone. */
+    /** Returns the final state of a node that has left or been removed, or null if it has no tombstone. */
     @Nullable
     MemberState findTombstone(NodeId node) {
         Tombstone found = tombstones.getOrDefault(node, unverifiedTombstones.get(node));
         return found == null ? null : found.memberState();
     }
 
-    /** How many nodes are remembered as gone. */
+    /** Returns the number of tombstones, including unverified ones. */
     int tombstoneCount() {
         return tombstones.size() + unverifiedTombstones.size();
     }
 
-    /** Remembers a node that was known here, or has been proven to be gone. */
+    /** Adds a tombstone for a former member, or for a node that is known for certain to have terminated. */
     void addTombstone(MemberState finalState, long nowNanos) {
         unverifiedTombstones.remove(finalState.node());
         putBounded(tombstones, finalState, nowNanos, MAX_TOMBSTONES);
     }
 
-    /** Remembers that others hold a node for gone that was never known here. */
+    /** Adds a tombstone that was received by gossip for a node that was never in this table. */
     void addUnverifiedTombstone(MemberState finalState, long nowNanos) {
         putBounded(unverifiedTombstones, finalState, nowNanos, MAX_UNVERIFIED_TOMBSTONES);
     }
@@ -134,18 +143,18 @@ final class MemberTable {
         }
     }
 
-    /** Drops the tombstones that are older than {@code maxAgeNanos}. */
+    /** Removes the tombstones that are older than {@code maxAgeNanos}. */
     void expireTombstones(long nowNanos, long maxAgeNanos) {
         tombstones.values().removeIf(tombstone -> nowNanos - tombstone.createdNanos() > maxAgeNanos);
         unverifiedTombstones.values().removeIf(tombstone -> nowNanos - tombstone.createdNanos() > maxAgeNanos);
     }
 
-    /** A sum over all facts that are alive or suspect, in which order plays no part. */
+    /** Returns an order-independent checksum of all members that are alive or suspect. */
     long digest() {
         return digest;
     }
 
-    /** The same for one bucket. */
+    /** Returns the checksum of the alive and suspect members in one bucket. */
     int bucketChecksum(int bucket) {
         return bucketChecksums[bucket];
     }
@@ -158,7 +167,7 @@ final class MemberTable {
         }
     }
 
-    /** Up to {@code count} different nodes that {@code filter}, each with equal chance. */
+    /** Returns up to {@code count} distinct members that match the filter, chosen uniformly at random. */
     List<MemberState> pickRandom(int count, RandomGenerator random, Predicate<MemberState> filter) {
         List<MemberState> picked = new ArrayList<>(count);
         if (size > 8 * count) {
@@ -189,7 +198,10 @@ final class MemberTable {
         return candidates.subList(0, pickCount);
     }
 
-    /** The part of a digest that a fact is. What is unreachable or gone is no part: others may never have known it. */
+    /**
+     * Returns a state's contribution to the digest. Unreachable and terminated nodes contribute 0, because other nodes
+     * may never have seen them.
+     */
     static long hash(MemberState memberState) {
         if (memberState.status().compareTo(Status.SUSPECT) > 0) {
             return 0;
@@ -223,7 +235,9 @@ final class MemberTable {
         }
     }
 
-    /** Where the address is, or would be put: linear probing. */
+    /**
+     * Returns the index slot that contains the node's address, or the empty slot where linear probing would insert it.
+     */
     private int slotOf(NodeId node) {
         int mask = index.length - 1;
         int slot = homeSlotOf(node, mask);
@@ -233,7 +247,10 @@ final class MemberTable {
         return slot;
     }
 
-    /** Empties a slot and moves back what linear probing had put behind it (Knuth, TAOCP 3, 6.4, algorithm R). */
+    /**
+     * Empties an index slot and shifts back the entries that linear probing displaced (Knuth, TAOCP 3, 6.4, algorithm
+     * R).
+     */
     private void freeSlot(int slot) {
         int mask = index.length - 1;
         int hole = slot;
@@ -263,7 +280,10 @@ final class MemberTable {
         return slots;
     }
 
-    /** The finalizer of SplitMix64 (Steele, Lea, Flood, OOPSLA 2014): every bit of the input changes half of the output. */
+    /**
+     * The finalizer of SplitMix64 (Steele, Lea, Flood, OOPSLA 2014). Flipping any input bit flips about half of the
+     * output bits.
+     */
     static final class SplitMix64 {
         private SplitMix64() {}
 

@@ -15,11 +15,14 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
 
 /**
- * The members as last seen: written by the actor of the module alone, read by anyone. Holds one immutable list in a
- * volatile field.
+ * The latest list of cluster members, and conversions from Pekko's membership types. Only the membership actor writes
+ * the list. Any thread may read it, because it is an immutable list in a volatile field.
  */
 public final class MembershipView {
-    /** How roles begin that parts of Muster have for each other. They are nobody's business else: neither {@link Member} nor decisions name them. */
+    /**
+     * The prefix of roles that Muster uses internally. Such roles are hidden from {@link Member} and from downing
+     * decisions.
+     */
     public static final String INTERNAL_ROLE_PREFIX = "muster:";
 
     private final Member joiningSelf;
@@ -29,7 +32,7 @@ public final class MembershipView {
         this.joiningSelf = joiningSelf;
     }
 
-    /** An empty view of the cluster that {@code system} belongs to. */
+    /** Creates an empty view for the cluster that {@code system} belongs to. */
     public static MembershipView of(ActorSystem<?> system) {
         Cluster cluster = Cluster.get(system);
         SortedSet<String> roles = applicationRoles(cluster.getSelfRoles());
@@ -37,17 +40,17 @@ public final class MembershipView {
                 new Member(toNodeId(cluster.selfUniqueAddress()), Member.Status.JOINING, roles, true));
     }
 
-    /** This node as a member, or as one that is about to join. */
+    /** Returns the local member, with the status JOINING if it is not in the list. */
     public Member self() {
         return find(joiningSelf.node()).orElse(joiningSelf);
     }
 
-    /** All members, sorted by node. */
+    /** Returns all members, sorted by node id. */
     public List<Member> members() {
         return members;
     }
 
-    /** Replaces what is known of one node. */
+    /** Adds a member, or replaces the one with the same node id. */
     public void put(Member changed) {
         List<Member> updated = copyWithout(changed.node());
         updated.add(changed);
@@ -55,17 +58,15 @@ public final class MembershipView {
         members = List.copyOf(updated);
     }
 
-    /** Forgets one node. */
     public void remove(NodeId node) {
         members = List.copyOf(copyWithout(node));
     }
 
-    /** What is known of {@code node}. */
     public Optional<Member> find(NodeId node) {
         return members.stream().filter(member -> member.node().equals(node)).findFirst();
     }
 
-    /** Whether {@code node} is reachable as last seen; unknown nodes are. */
+    /** Returns whether {@code node} was last reported as reachable. Unknown nodes count as reachable. */
     public boolean isReachable(NodeId node) {
         return find(node).map(Member::isReachable).orElse(true);
     }
@@ -76,20 +77,20 @@ public final class MembershipView {
         return kept;
     }
 
-    /** Pekko's member as ours. */
+    /** Converts a Pekko member, omitting internal roles. */
     public static Member toMember(org.apache.pekko.cluster.Member member, boolean isReachable) {
         SortedSet<String> roles = applicationRoles(member.getRoles());
         return new Member(toNodeId(member.uniqueAddress()), toStatus(member.status()), roles, isReachable);
     }
 
-    /** What a member was started for: {@code roles} without those that parts of Muster have for each other. */
+    /** Returns {@code roles} without those that start with {@link #INTERNAL_ROLE_PREFIX}. */
     public static SortedSet<String> applicationRoles(Collection<String> roles) {
         return roles.stream()
                 .filter(role -> !role.startsWith(INTERNAL_ROLE_PREFIX))
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Pekko's unique address as our node. */
+    /** Converts Pekko Cluster's unique address to a node id. */
     public static NodeId toNodeId(UniqueAddress address) {
         return new NodeId(
                 address.address().getHost().orElseThrow(),
@@ -97,12 +98,15 @@ public final class MembershipView {
                 address.longUid());
     }
 
-    /** The same of Artery's. */
+    /** Converts Artery's unique address to a node id. */
     public static NodeId toNodeId(org.apache.pekko.remote.UniqueAddress address) {
         return toNodeId(new UniqueAddress(address.address(), address.uid()));
     }
 
-    /** Whether a member of that status is up: it stays so while the whole cluster prepares for its shutdown. */
+    /**
+     * Returns whether the status counts as up. This includes the statuses of a member that is preparing for a full
+     * cluster shutdown.
+     */
     public static boolean isUp(MemberStatus status) {
         return status.equals(MemberStatus.up())
                 || status.equals(MemberStatus.shuttingDown())

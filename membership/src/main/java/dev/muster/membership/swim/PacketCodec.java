@@ -16,37 +16,44 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Packets as bytes: version, a label of the cluster's name, sender, gossip, message. Each fact carries its length and the
- * message comes last, so that what a newer version appends to either is skipped. All lengths and counts are bounded before
- * memory is taken for them.
+ * Encodes and decodes SWIM packets.
+ *
+ * <p>A frame contains the format version, a hash of the cluster name, the sender and its incarnation, the gossip, and
+ * the message. Each member state is length-prefixed and the message comes last, so a reader skips any fields that a
+ * newer version appends to either. All lengths and counts are validated before memory is allocated.
  *
  * <p>Immutable and thread safe.
  */
 @Pure
 public final class PacketCodec {
-    /** The most bytes of a frame that is read; a longer one is refused unread. */
+    /** Larger frames are rejected without being parsed. */
     public static final int MAX_FRAME_BYTES = 48 * 1024;
-    /** The most facts in one packet, be it as gossip or as content. */
+    /** The maximum number of member states in a packet's gossip, and in a {@link SwimMessage.BucketStates} message. */
     public static final int MAX_STATES_PER_LIST = 64;
-    /** The number of buckets that a summary has. */
+    /** The number of buckets into which anti-entropy divides the member table. */
     public static final int BUCKETS = 256;
 
     private static final int VERSION = 1;
     private static final int MAX_STATE_BYTES = 1_024;
     private static final int MIN_STATE_BYTES = 14;
-    /** The most that is read; what is plausible is less, and the machine's business. */
+    /**
+     * The highest incarnation that can be decoded. The state machine applies the lower limit
+     * {@link Swim#MAX_INCARNATION}.
+     */
     static final long MAX_INCARNATION = 1L << 62;
 
     private static final int CLUSTER_HASH_OFFSET = 1;
 
     private final long clusterHash;
 
-    /** A codec for the nodes of one cluster; frames of other clusters are refused. */
+    /** Creates a codec that accepts only frames of the cluster with the given name. */
     public PacketCodec(String clusterName) {
         this.clusterHash = hashClusterName(clusterName);
     }
 
-    /** Whether a frame is from a node of the same cluster name; false for what is no frame at all. */
+    /**
+     * Returns whether the frame has the hash of this cluster's name. Returns false if it is too short to contain one.
+     */
     public boolean isFromSameCluster(byte[] frame) {
         if (frame.length < CLUSTER_HASH_OFFSET + Long.BYTES) {
             return false;
@@ -58,7 +65,6 @@ public final class PacketCodec {
         return frameHash == clusterHash;
     }
 
-    /** The packet as bytes. */
     public byte[] encode(Packet packet) {
         FrameWriter frame = new FrameWriter(VERSION).writeFixed64(clusterHash);
         frame.writeNode(packet.from());
@@ -69,9 +75,9 @@ public final class PacketCodec {
     }
 
     /**
-     * The packet that {@link #encode} wrote.
+     * Decodes a frame that {@link #encode} produced.
      *
-     * @throws MalformedFrameException if the bytes are anything else
+     * @throws MalformedFrameException if the frame is invalid, too large, or from another cluster
      */
     public Packet decode(byte[] bytes) {
         if (bytes.length > MAX_FRAME_BYTES) {
@@ -116,7 +122,7 @@ public final class PacketCodec {
                 : Optional.of(new RecipientStatus(Status.fromCode(status - 1), incarnation));
     }
 
-    /** How many bytes a fact takes, at most. */
+    /** Returns an upper bound of the encoded size of a member state, in bytes. */
     static int maxEncodedSize(MemberState memberState) {
         int hostBytes = maxUtf8Length(memberState.node().host());
         return 2
@@ -133,7 +139,7 @@ public final class PacketCodec {
                 + memberState.metadata().size();
     }
 
-    /** In UTF-8, where a pair of surrogates takes four. */
+    /** This is an upper bound, because it counts six bytes for a surrogate pair, which takes four. */
     private static int maxUtf8Length(String text) {
         int bytes = text.length();
         for (int index = 0; index < text.length(); index++) {
@@ -208,7 +214,7 @@ public final class PacketCodec {
                 metadata);
     }
 
-    /** FNV-1a over the name, mixed, so that two names differ in all bits. */
+    /** FNV-1a followed by a mixing step, so that similar names give unrelated hashes. */
     private static long hashClusterName(String clusterName) {
         long hash = 0xCBF29CE484222325L;
         for (byte next : clusterName.getBytes(StandardCharsets.UTF_8)) {
@@ -217,7 +223,7 @@ public final class PacketCodec {
         return SplitMix64.mix(hash);
     }
 
-    /** The messages within a packet: a number for the kind, then its fields. */
+    /** Encodes a message as a type code followed by its fields. */
     static final class MessageCodec {
         private static final int PING = 1;
         private static final int INDIRECT_PING = 2;

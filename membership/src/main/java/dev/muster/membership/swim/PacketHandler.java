@@ -5,7 +5,12 @@ import dev.muster.membership.swim.SwimMessage.Packet;
 import java.util.List;
 import java.util.Optional;
 
-/** What a node does with each kind of message, and whom it believes how far. Not thread safe. */
+/**
+ * Applies the gossip of each incoming packet and dispatches its message.
+ *
+ * <p>This class also limits how far a sender is trusted. A sender with a tombstone is only sent that tombstone. A
+ * sender that is not in the member table cannot request indirect probes, witness probes or exchanges. Not thread safe.
+ */
 final class PacketHandler {
     private final SwimState state;
     private final MemberStateUpdater updater;
@@ -64,7 +69,10 @@ final class PacketHandler {
         }
     }
 
-    /** Of others a sender that is not known, perhaps as it has just joined, may say that they live, and no more. */
+    /**
+     * Applies the piggybacked updates. An unknown sender, which may have just joined, can report only its own state and
+     * that other nodes are alive.
+     */
     private void applyGossip(long nowNanos, Packet packet) {
         NodeId from = packet.from();
         for (MemberState update : packet.gossip()) {
@@ -110,9 +118,11 @@ final class PacketHandler {
     }
 
     /**
-     * A node was found where one was looked for. Only one run at a time listens at an address, and this one did so after the
-     * question was asked: any other that was known or heard of there before the question has ended. One that became known only
-     * since then may be the newer: the address is asked again.
+     * Handles the ack for a ping sent by {@link PeerLocator}.
+     *
+     * <p>Only one process can listen at an address, and the sender did so after the ping was sent. Any other node that
+     * was known or reported at that address before the ping has therefore terminated. A node that was added after the
+     * ping may be newer than the sender, so in that case the address is pinged again.
      */
     private void onNodeLocated(long nowNanos, Packet packet, PeerLocator.PendingPing pendingPing) {
         NodeId from = packet.from();
@@ -132,7 +142,10 @@ final class PacketHandler {
         }
     }
 
-    /** Another run listens where {@code replaced} was: it is gone for certain, and the sender is alive. */
+    /**
+     * Removes the replaced node and adds the sender, provided that the message answers a ping from this node and comes
+     * from the same address.
+     */
     private void onNodeReplaced(long nowNanos, Packet packet, SwimMessage.NodeReplaced replaced) {
         boolean matchesPendingPing = prober.cancelProbe(replaced.sequence(), replaced.replacedNode())
                 || locator.completePing(packet.from(), replaced.sequence()).isPresent();
@@ -158,7 +171,10 @@ final class PacketHandler {
         antiEntropy.sendRequestedBuckets(nowNanos, from, bucketStates.requestedBuckets());
     }
 
-    /** What its contacts tell a newcomer is known to all others already. */
+    /**
+     * During the first five protocol periods, an exchange only brings this node up to date with what the other members
+     * already have.
+     */
     private MemberStateUpdater.Origin exchangeOrigin(long nowNanos) {
         boolean hasJustStarted = nowNanos - state.startedNanos < 5 * state.protocolPeriodNanos;
         return hasJustStarted ? MemberStateUpdater.Origin.INITIAL_EXCHANGE : MemberStateUpdater.Origin.EXCHANGE;

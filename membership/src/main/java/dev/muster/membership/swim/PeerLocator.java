@@ -13,13 +13,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes that are to be found: the contact points, for as long as no node is known to be alive there; members of the cluster
- * that are not known yet; and strangers, of which something was heard. They are pinged, a few each period, until they answer,
- * strangers ten times at most. Contact points whose node is gone are pinged again, so that a partition heals however long
- * it was. Not thread safe.
+ * Pings addresses to find nodes that are not yet in the member table. There are three kinds of targets:
+ *
+ * <ul>
+ *   <li>Contact points are pinged whenever no reachable node is known at their address. This heals a partition
+ *       regardless of how long it lasted.
+ *   <li>Members of the Pekko cluster that SWIM has not seen yet are pinged with exponential backoff.
+ *   <li>Unknown nodes that were mentioned in gossip are pinged at most ten times.
+ * </ul>
+ *
+ * <p>Only a few of these pings are sent per protocol period. Not thread safe.
  */
 final class PeerLocator {
-    /** The most contact points, the most strangers, the most questions that are open. */
+    /**
+     * The limit for each of these: contact points, unknown nodes, pending pings, and address verifications per period.
+     */
     static final int MAX_ENTRIES = 256;
 
     private static final int MAX_PINGS_PER_PERIOD = 8;
@@ -27,14 +35,15 @@ final class PeerLocator {
     private static final int MAX_BACKOFF_DOUBLINGS = 6;
 
     /**
-     * A question to an address.
+     * A ping that has not been acknowledged yet.
      *
-     * @param expected whom it looks for
-     * @param knownAtSendTime which run was held there when it was asked; null for none
+     * @param expected the node that is expected at the address; its uid is {@link NodeId#ANY_RUN} for a contact point
+     * @param knownAtSendTime the node that the member table had at that address when the ping was sent, or null if
+     *     there was none
      */
     record PendingPing(NodeId expected, @Nullable NodeId knownAtSendTime) {}
 
-    /** How often a missing member was pinged, and when it is its turn again. */
+    /** The number of pings sent to a missing member, and the time at which the next one is due. */
     private record RetryState(int pings, long dueNanos) {}
 
     private final SwimState state;
@@ -54,7 +63,7 @@ final class PeerLocator {
         this.verifyPeriodStartNanos = nowNanos;
     }
 
-    /** Replaces the contact points; those beyond {@link #MAX_ENTRIES} are left out. */
+    /** Replaces the contact points. Any beyond the first {@link #MAX_ENTRIES}, in sorted order, are ignored. */
     void setContactPoints(long nowNanos, Collection<ContactPoint> points) {
         contactPoints.clear();
         points.stream()
@@ -67,7 +76,7 @@ final class PeerLocator {
         nextRoundNanos = nowNanos;
     }
 
-    /** The cluster knows this member: it is looked for until it is found or removed. */
+    /** Registers a member of the Pekko cluster. It is pinged until it is in the member table or is removed. */
     void addClusterMember(long nowNanos, NodeId member) {
         if (clusterMembers.size() >= MemberTable.MAX_MEMBERS) {
             state.increment(SwimCounter.MEMBERS_REFUSED);
@@ -77,7 +86,7 @@ final class PeerLocator {
         }
     }
 
-    /** Looks for a node of which something was heard. */
+    /** Starts pinging a node that was mentioned in gossip but is not in the member table. */
     void addUnknownNode(long nowNanos, NodeId node) {
         if (unknownNodes.size() < MAX_ENTRIES) {
             scheduleRoundIfIdle(nowNanos);
@@ -137,7 +146,10 @@ final class PeerLocator {
         return state.table.find(node) != null || state.table.findTombstone(node) != null;
     }
 
-    /** A member that does not answer may run without SWIM: it is pinged ever more rarely, at last every 64 periods. */
+    /**
+     * Pings the missing members that are due and returns their number. A member that does not respond may be running
+     * without SWIM, so the interval doubles up to 64 protocol periods.
+     */
     private int pingMissingMembers(long nowNanos) {
         List<NodeId> batch = missingMembers.entrySet().stream()
                 .filter(entry -> nowNanos - entry.getValue().dueNanos() >= 0)
@@ -154,7 +166,10 @@ final class PeerLocator {
         return batch.size();
     }
 
-    /** Those that were pinged go behind the others, until each has had its number of turns. */
+    /**
+     * Pings the next unknown nodes in round-robin order and returns their number. A node is dropped after
+     * {@link #MAX_PINGS_PER_UNKNOWN_NODE} pings.
+     */
     private int pingUnknownNodes() {
         List<NodeId> batch =
                 unknownNodes.keySet().stream().limit(MAX_PINGS_PER_PERIOD / 4).toList();
@@ -179,8 +194,8 @@ final class PeerLocator {
     }
 
     /**
-     * Asks, at once, who listens at the address of a run that something was heard of while another is known there; once a
-     * period for each.
+     * Immediately pings the address of {@code candidate}, at which a different uid is known, to find out which node
+     * listens there. Each node is verified at most once per protocol period.
      */
     void verifyAddress(long nowNanos, NodeId candidate) {
         if (nowNanos - verifyPeriodStartNanos >= state.protocolPeriodNanos) {
@@ -192,7 +207,10 @@ final class PeerLocator {
         }
     }
 
-    /** The question that {@code from} answers; empty when it answers none of this node's. */
+    /**
+     * Removes and returns the pending ping that a response belongs to, or returns empty if none matches its sequence
+     * number and address.
+     */
     Optional<PendingPing> completePing(NodeId from, long sequence) {
         PendingPing pendingPing = pendingPings.get(sequence);
         if (pendingPing == null || !MemberTable.isSameAddress(pendingPing.expected(), from)) {

@@ -8,8 +8,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * In which order nodes are probed: a random order, each once a round, a new order for each round (SWIM section 4.3). So
- * at most {@code 2n - 1} periods lie between two probes of one node. A new node is put at a random place. Not thread safe.
+ * Selects probe targets round-robin, in a random order that is reshuffled for each round (SWIM section 4.3). Two probes
+ * of the same node are therefore at most {@code 2n - 1} protocol periods apart. Not thread safe.
  */
 final class ProbeOrder {
     private final RandomGenerator random;
@@ -21,12 +21,12 @@ final class ProbeOrder {
         this.random = random;
     }
 
-    /** Which round this is, from 0. */
+    /** Returns the number of the current round, starting at 0. */
     int round() {
         return round;
     }
 
-    /** Puts a new node at a random place; what was there goes to the end of this round. */
+    /** Inserts a node at a random position. The node that was there moves to the end of the current round. */
     void add(NodeId node) {
         order.add(node);
         int insertAt = random.nextInt(order.size());
@@ -35,8 +35,8 @@ final class ProbeOrder {
     }
 
     /**
-     * The next node that {@code isKnown} and {@code isDue}; null when there is none in this round and the next. Nodes that
-     * are not known any more are dropped.
+     * Returns the next node that matches both predicates, or null if there is none in this round or the next. Nodes
+     * that fail {@code isKnown} are removed when a new round starts.
      */
     @Nullable
     NodeId nextTarget(Predicate<NodeId> isKnown, Predicate<NodeId> isDue, boolean reshuffle) {

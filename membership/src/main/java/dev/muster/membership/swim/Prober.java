@@ -14,14 +14,33 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The probes of a node: one of its own in flight at most, and those it makes as a witness.
- * Direct ping, then indirect pings, then the verdict at the end of the period (SWIM section 3.1; nacks and local health:
- * Lifeguard section IV.A). Not thread safe.
+ * Runs the probe cycle of SWIM (section 3.1), with the nacks and local health of Lifeguard (section IV.A).
+ *
+ * <p>In each protocol period, this node pings one member. If no ack arrives within the probe timeout, it asks several
+ * helpers to ping the target. If there is still no ack at the end of the period, the target becomes a suspect.
+ *
+ * <pre>
+ * ping --ack--&gt; success
+ *   | probe timeout
+ *   v
+ * indirect pings --ack from the target or a helper--&gt; success
+ *   | end of the protocol period
+ *   v
+ * target is suspected, unless the probe is void
+ * </pre>
+ *
+ * <p>A probe is <em>void</em>, and has no result, if this node stalled or received no packets at all while it was in
+ * flight, because the fault is then probably local. At most one regular probe is in flight at a time. In addition, this
+ * class sends <em>witness probes</em>, which other nodes request to get their suspicions confirmed quickly. Not thread
+ * safe.
  */
 final class Prober {
-    /** The most witness probes under way. */
+    /** The maximum number of witness probes in flight. */
     static final int MAX_WITNESS_PROBES = 4;
-    /** From so many expected packets on, hearing none at all says more about this node than about the target. */
+    /**
+     * If at least this many responses were expected and no packet arrived at all, the fault is more likely at this node
+     * than at the target.
+     */
     static final int MIN_EXPECTED_RESPONSES_TO_VOID = 3;
 
     private static final int ROUNDS_PER_UNREACHABLE_PROBE = 8;
@@ -90,7 +109,7 @@ final class Prober {
         probeOrder.add(node);
     }
 
-    /** This node did not run for a while: no probe under way can have a verdict. */
+    /** Voids all probes in flight, because this process stalled and may have missed their acks. */
     void onStall() {
         if (currentProbe != null) {
             currentProbe.isStalled = true;
@@ -148,7 +167,10 @@ final class Prober {
         state.send(target.node(), new SwimMessage.Ping(started.sequence, target.node()));
     }
 
-    /** Unreachable nodes have their turn in every eighth round only. */
+    /**
+     * Returns the next member to probe, or null if there is none. Unreachable members are probed only in every eighth
+     * round, unless no member is reachable.
+     */
     private @Nullable MemberState nextTarget() {
         if (retryTarget != null) {
             MemberState repeated = state.table.find(retryTarget);
@@ -223,8 +245,9 @@ final class Prober {
     }
 
     /**
-     * A failed probe says that this node may be slow, unless every helper said that it is well: one for each nack that is
-     * missing, two at most, and one if there were no helpers. What others have found too is no fault of this node's.
+     * Worsens local health by one for each missing nack, up to two, or by one if there were no helpers. Missing nacks
+     * suggest that this node is slow. Targets and helpers that other nodes also suspect are not counted, because their
+     * silence is not this node's fault.
      */
     private void worsenHealthAfterFailedProbe(Probe probe) {
         MemberState targetState = state.table.find(probe.target);
@@ -254,7 +277,10 @@ final class Prober {
                                 .equals(SuspectingNodes.of(state.self.node().uid())));
     }
 
-    /** Only helpers reach the target: probed once more at once, then the link counts as down. */
+    /**
+     * Records that only a helper reached the target. The first time, the target is probed again in the next period. The
+     * second time in a row, the link is marked as down.
+     */
     private void recordIndirectOnlyAck(NodeId target) {
         if (state.table.find(target) == null) {
             return;
@@ -287,7 +313,7 @@ final class Prober {
         }
     }
 
-    /** An ack from {@code from}: of this node's own probe, of one it makes for another, or of one it makes as a witness. */
+    /** Handles an ack for a regular probe, a witness probe, or an indirect probe on behalf of another node. */
     void onAck(long nowNanos, NodeId from, SwimMessage.Ack ack) {
         if (currentProbe != null
                 && currentProbe.sequence == ack.sequence()
@@ -328,7 +354,10 @@ final class Prober {
         }
     }
 
-    /** Whether this node asked for {@code target} under {@code sequence}; then that question is answered. */
+    /**
+     * Cancels the probe of {@code target} with this sequence number, whichever kind it is, and returns whether there
+     * was one.
+     */
     boolean cancelProbe(long sequence, NodeId target) {
         boolean isOwnProbe =
                 currentProbe != null && currentProbe.sequence == sequence && currentProbe.target.equals(target);
@@ -343,7 +372,10 @@ final class Prober {
                 || indirectProber.complete(sequence, target) != null;
     }
 
-    /** Probes an accused node outside the order, once for each accusation and period. */
+    /**
+     * Probes a suspect immediately, outside the regular probe order. Does nothing if a witness probe of that node is
+     * already in flight.
+     */
     void startWitnessProbe(long nowNanos, MemberState suspect) {
         boolean isInFlight = witnessProbes.values().stream()
                 .anyMatch(witnessProbe -> witnessProbe.target().equals(suspect.node()));

@@ -2,17 +2,32 @@ package dev.muster.membership.swim;
 
 import java.util.List;
 
-/** What is believed of a node. Later ones replace earlier ones at equal incarnation; the last two replace all. */
+/**
+ * The liveness of a node according to the SWIM failure detector. This is separate from its membership status in the
+ * cluster.
+ *
+ * <p>The constants are declared in order of precedence: at equal incarnations, a later one overrides an earlier one.
+ * {@link #LEFT} and {@link #REMOVED} override the others at any incarnation.
+ */
 public enum Status {
-    /** It answers, or is believed to. */
+    /** The node is not suspected: it responds to probes, or has been reported as alive. */
     ALIVE(0),
-    /** It missed a probe; unreachable unless it refutes in time (SWIM section 4.2). */
+    /**
+     * The node failed to respond to a probe. It becomes {@link #UNREACHABLE} unless it refutes the suspicion in time
+     * (SWIM section 4.2).
+     */
     SUSPECT(1),
-    /** It did not refute; reversible: it is alive again once it raises its incarnation. */
+    /**
+     * The node did not refute a suspicion in time. This is reversible: it becomes {@link #ALIVE} again when it raises
+     * its incarnation.
+     */
     UNREACHABLE(2),
-    /** It left by its own wish; final for this run. */
+    /** The node left the cluster gracefully. This is final; a restarted process is a new node. */
     LEFT(3),
-    /** The cluster decided that it is out, or another run listens at its address; final for this run. */
+    /**
+     * The cluster removed the node, or another process now listens at its address. This is final; a restarted process
+     * is a new node.
+     */
     REMOVED(4);
 
     private static final List<Status> BY_CODE = List.of(values());
@@ -23,12 +38,12 @@ public enum Status {
         this.code = code;
     }
 
-    /** The number that stands for it on the wire. */
+    /** Returns the code of this status in the wire format. */
     int code() {
         return code;
     }
 
-    /** The status of a code from 0 to {@link #maxCode()}. */
+    /** Returns the status for a wire code from 0 to {@link #maxCode()}. */
     static Status fromCode(int code) {
         return BY_CODE.get(code);
     }
@@ -37,7 +52,7 @@ public enum Status {
         return BY_CODE.size() - 1;
     }
 
-    /** Whether this run of the process can never be a member again. */
+    /** Returns whether this is {@link #LEFT} or {@link #REMOVED}, after which the node can never be a member again. */
     public boolean isFinal() {
         return this == LEFT || this == REMOVED;
     }

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How long each suspect still has. The time is Lifeguard's (section IV.B): it starts at the most, and each confirmation by
- * another suspecting node shortens it, down to the least. It is measured on the {@link LiveClock}. Not thread safe.
+ * Tracks the suspicion timeout of each suspect. As in Lifeguard (section IV.B), the timeout starts at its maximum, and
+ * each confirmation by another node shortens it toward the minimum. All times are on the {@link LiveClock}. Not thread
+ * safe.
  */
 final class SuspicionTimers {
     private record Suspicion(
@@ -28,10 +29,11 @@ final class SuspicionTimers {
     private long earliestDeadlineNanos = NEVER;
 
     /**
-     * Lifeguard's timeout: {@code max(least, most - (most - least) * log(C + 1) / log(K + 1))}.
+     * Returns Lifeguard's suspicion timeout, {@code max(min, max - (max - min) * log(C + 1) / log(K + 1))}.
      *
-     * @param confirmations C, the suspecting nodes beside the first
-     * @param expectedConfirmations K, how many of them make it the least; with 0 it is the least from the start
+     * @param confirmations C, the number of suspecting nodes other than the first
+     * @param expectedConfirmations K, the number of confirmations that reduces the timeout to the minimum; if 0, the
+     *     minimum applies from the start
      */
     static long timeoutNanos(long minTimeoutNanos, long maxTimeoutNanos, int confirmations, int expectedConfirmations) {
         if (expectedConfirmations == 0) {
@@ -41,12 +43,12 @@ final class SuspicionTimers {
         return Math.max(minTimeoutNanos, maxTimeoutNanos - (long) ((maxTimeoutNanos - minTimeoutNanos) * fraction));
     }
 
-    /** Begins a suspicion, or begins it anew at a higher incarnation. */
+    /** Starts a suspect's timer, or restarts it for a suspicion at a higher incarnation. */
     void start(NodeId suspect, long liveNanos, long minTimeoutNanos, long maxTimeoutNanos, int expectedConfirmations) {
         put(suspect, new Suspicion(liveNanos, minTimeoutNanos, maxTimeoutNanos, expectedConfirmations, 0));
     }
 
-    /** As many nodes as {@code confirmations} confirm it, beside the first suspecting node. */
+    /** Sets the number of suspecting nodes other than the first. The number never decreases. */
     void setConfirmations(NodeId suspect, int confirmations) {
         Suspicion current = timers.get(suspect);
         if (current != null && confirmations > current.confirmations()) {
@@ -61,7 +63,10 @@ final class SuspicionTimers {
         }
     }
 
-    /** Only so many could still confirm, as the others are suspects themselves: no suspicion waits for more. */
+    /**
+     * Lowers the expected number of confirmations for all suspicions. Used when so many members are suspects that few
+     * remain to confirm.
+     */
     void capExpectedConfirmations(int confirmations) {
         for (NodeId suspect : List.copyOf(timers.keySet())) {
             Suspicion current = timers.get(suspect);
@@ -78,7 +83,6 @@ final class SuspicionTimers {
         }
     }
 
-    /** How many suspects there are. */
     int size() {
         return timers.size();
     }
@@ -90,7 +94,10 @@ final class SuspicionTimers {
         }
     }
 
-    /** The suspects whose time is over, in the order in which they became suspects. They stay until {@link #cancel}. */
+    /**
+     * Returns the suspects whose timeout has expired, in the order in which they became suspects. Their timers remain
+     * until {@link #cancel} is called.
+     */
     List<NodeId> overdueSuspects(long liveNanos) {
         List<NodeId> overdue = new ArrayList<>();
         if (earliestDeadlineNanos == NEVER || liveNanos - earliestDeadlineNanos < 0) {
@@ -104,7 +111,7 @@ final class SuspicionTimers {
         return overdue;
     }
 
-    /** When, in live time, the first suspicion ends; {@code Long.MAX_VALUE} without any. */
+    /** Returns the earliest deadline on the live clock, or {@code Long.MAX_VALUE} if there are no suspects. */
     long earliestDeadlineNanos() {
         return earliestDeadlineNanos;
     }

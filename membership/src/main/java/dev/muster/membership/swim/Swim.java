@@ -19,24 +19,37 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * One node's part in the failure detection and dissemination of a cluster: SWIM (Das, Gupta, Motivala: "SWIM: Scalable
- * Weakly-consistent Infection-style Process Group Membership Protocol", DSN 2002) with Lifeguard (Dadgar, Phillips, Currey:
- * "Lifeguard: Local Health Awareness for More Accurate Failure Detection", arXiv 1707.00788), and with rules of our own,
- * which {@link SwimRule} names.
+ * The state machine for failure detection and membership dissemination on one node.
  *
- * <p>A node is probed once a period by one other at random. One that answers neither the prober nor its helpers is a
- * suspect, and unreachable unless it refutes in time. Unreachable is not final: a node that raises its incarnation is alive
- * again. Final is only what the cluster decides ({@link #remove}), what a node says of itself ({@link #leave}), and that
- * another run listens at its address.
+ * <p>It implements SWIM (Das, Gupta, Motivala: "SWIM: Scalable Weakly-consistent Infection-style Process Group
+ * Membership Protocol", DSN 2002) with the Lifeguard extensions (Dadgar, Phillips, Currey: "Lifeguard: Local Health
+ * Awareness for More Accurate Failure Detection", arXiv 1707.00788) and the additional rules listed in
+ * {@link SwimRule}.
  *
- * <p>Not thread safe: an actor owns it. Each input returns what it wants done, in order. Time never runs backwards between
- * inputs.
+ * <p>In each protocol period, a node probes one other member. A member that responds neither directly nor through
+ * helpers becomes a suspect, and is marked unreachable unless it refutes the suspicion in time. Unlike in the SWIM
+ * paper, this is reversible: the member is alive again when it raises its incarnation. A node gets a final status only
+ * when the cluster removes it ({@link #remove}), whether or not it announced that it was leaving ({@link #leave}), or
+ * when another process takes over its address.
+ *
+ * <p>The work is divided among {@link Prober} (probes), {@link MemberStateUpdater} (updates and suspicions),
+ * {@link AntiEntropyExchanger} (anti-entropy), {@link PeerLocator} (finding nodes) and {@link PacketHandler} (incoming
+ * packets), which share a {@link SwimState}.
+ *
+ * <p>Each input method returns the outputs that the caller must perform, in order. The time passed to these methods
+ * must never decrease. Not thread safe; {@link SwimActor} owns the instance.
  */
 @Pure
 public final class Swim {
-    /** How far, in one step, hearsay may raise an incarnation: what is beyond is no accident. */
+    /**
+     * The most by which a single update can raise another member's incarnation. A larger jump is treated as corrupt or
+     * forged.
+     */
     static final long MAX_INCARNATION_JUMP = 1 << 20;
-    /** The last incarnation, and version of metadata: no node reaches it in its life, so a fact beyond it was made up. */
+    /**
+     * The maximum incarnation and metadata version. No real node reaches it, so higher values are treated as corrupt or
+     * forged.
+     */
     static final long MAX_INCARNATION = 1L << 61;
 
     private final SwimState state;
@@ -52,18 +65,18 @@ public final class Swim {
     private long lastLateTickPenaltyNanos;
 
     /**
-     * A node that knows nobody yet.
+     * Creates a state machine with an empty member table and all rules enabled.
      *
-     * @param self this run
-     * @param startTimeMillis when it started, by its wall clock; for people, and decides nothing
-     * @param random from a seed of its own
-     * @param nowNanos the present, on the clock of all inputs
+     * @param self the local node
+     * @param startTimeMillis the local node's start time on the wall clock, for display only
+     * @param random the source of randomness, seeded differently on each node
+     * @param nowNanos the current time on the monotonic clock that is used for all inputs
      */
     public Swim(NodeId self, long startTimeMillis, SwimSettings settings, RandomGenerator random, long nowNanos) {
         this(MemberState.alive(self, startTimeMillis), settings, EnumSet.allOf(SwimRule.class), random, nowNanos);
     }
 
-    /** As above, keeping some rules only: for simulations. */
+    /** Creates a state machine with only the given rules enabled, for simulations. */
     public static Swim withRules(
             Set<SwimRule> rules, MemberState self, SwimSettings settings, RandomGenerator random, long nowNanos) {
         return new Swim(self, settings, rules, random, nowNanos);
@@ -89,7 +102,10 @@ public final class Swim {
         prober.addTarget(memberState.node());
     }
 
-    /** Does what is due. To be called at {@link #nextTickNanos}; earlier is harmless, later is noticed. */
+    /**
+     * Performs all work that is due. Call this at {@link #nextTickNanos}. An early call is harmless, and one that is
+     * late by more than a quarter of a protocol period counts as a stall.
+     */
     public List<SwimOutput> tick(long nowNanos) {
         long lateNanos = nowNanos - nextTickNanos;
         detectStall(nowNanos);
@@ -110,21 +126,24 @@ public final class Swim {
         return finishInput(nowNanos);
     }
 
-    /** Takes a packet from the network. What it claims is believed as far as the protocol allows and no further. */
+    /** Handles a packet from the network. The content is untrusted and is validated before it is applied. */
     public List<SwimOutput> receive(long nowNanos, Packet packet) {
         detectStall(nowNanos);
         packetHandler.receive(nowNanos, packet);
         return finishInput(nowNanos);
     }
 
-    /** Replaces the contact points: each is pinged until a node is known there, and again once that one is gone. */
+    /** Replaces the contact points. Each one is pinged whenever no reachable node is known at its address. */
     public List<SwimOutput> setContactPoints(long nowNanos, Collection<ContactPoint> points) {
         detectStall(nowNanos);
         locator.setContactPoints(nowNanos, points);
         return finishInput(nowNanos);
     }
 
-    /** The cluster knows {@code node}: it is looked for, unless it is known already or gone. */
+    /**
+     * Registers a member of the Pekko cluster, which is pinged until it is in the member table. Does nothing for the
+     * local node or a node with a tombstone.
+     */
     public List<SwimOutput> addClusterMember(long nowNanos, NodeId node) {
         detectStall(nowNanos);
         if (!node.equals(state.self.node()) && state.table.findTombstone(node) == null) {
@@ -134,7 +153,7 @@ public final class Swim {
     }
 
     /**
-     * Says something else of this node.
+     * Replaces the local node's metadata and gossips it.
      *
      * @param metadata at most {@link Metadata#MAX_BYTES} bytes
      */
@@ -144,14 +163,17 @@ public final class Swim {
         return finishInput(nowNanos);
     }
 
-    /** Says that this node is leaving; it goes on probing and answering. */
+    /** Announces that the local node is leaving. It continues to send and answer probes. */
     public List<SwimOutput> leave(long nowNanos) {
         detectStall(nowNanos);
         updater.localMember.announceLeaving(nowNanos);
         return finishInput(nowNanos);
     }
 
-    /** The cluster has removed {@code node} for ever: it left, if it had said so; this node itself says farewell. */
+    /**
+     * Handles the permanent removal of {@code node} from the cluster. Another node becomes LEFT if it announced that it
+     * was leaving, and REMOVED otherwise. For the local node, this notifies several members that it has left.
+     */
     public List<SwimOutput> remove(long nowNanos, NodeId node) {
         detectStall(nowNanos);
         if (node.equals(state.self.node())) {
@@ -163,32 +185,35 @@ public final class Swim {
         return finishInput(nowNanos);
     }
 
-    /** When {@link #tick} is next due. Changes with every input. */
+    /** Returns when {@link #tick} must next be called. Any input can change this time. */
     public long nextTickNanos() {
         return nextTickNanos;
     }
 
-    /** This run. */
+    /** Returns the id of the local node. */
     public NodeId self() {
         return state.self.node();
     }
 
-    /** The incarnation by which this node lives now. */
+    /** Returns the current incarnation of the local node. */
     public long incarnation() {
         return state.self.incarnation();
     }
 
-    /** How much this node distrusts its own timing: 0, not at all, to 8 (Lifeguard section IV.A). */
+    /**
+     * Returns Lifeguard's local health multiplier (section IV.A), from 0 (healthy) to 8. The higher it is, the longer
+     * the probe interval and timeout.
+     */
     public int localHealth() {
         return state.health.score();
     }
 
-    /** Whether this node hears anyone. */
+    /** Returns whether this node is receiving packets from any peer. */
     public Isolation isolation() {
         return isolation;
     }
 
-    /** What is believed of all that are known and not gone, this node included, sorted by node. */
+    /** Returns the states of the local node and of all nodes in the member table, sorted by node id. */
     public List<MemberState> memberStates() {
         List<MemberState> states = new ArrayList<>(state.table.size() + 1);
         states.add(state.self);
@@ -197,7 +222,7 @@ public final class Swim {
         return states;
     }
 
-    /** What is believed of one run, also when it is gone but remembered. */
+    /** Returns the state of a node, which may be the local node, a member or a node with a tombstone. */
     public Optional<MemberState> find(NodeId node) {
         if (node.equals(state.self.node())) {
             return Optional.of(state.self);
@@ -206,17 +231,22 @@ public final class Swim {
         return Optional.ofNullable(current == null ? state.table.findTombstone(node) : current);
     }
 
-    /** How many others are alive or suspect. */
+    /** Returns the number of other members that are alive or suspect. */
     public int reachableCount() {
         return state.table.reachableCount();
     }
 
-    /** The run that is held at an address, unless it is gone. */
+    /**
+     * Returns the local node or the member with the given address, whatever its status. Tombstones are not searched.
+     */
     public Optional<NodeId> findNodeAt(ContactPoint address) {
         return state.findNodeAt(address);
     }
 
-    /** How suspicious the silence of {@code node} is at first hand: 0 when it has just answered, never infinite. */
+    /**
+     * Returns the {@code SuspicionLevel} of {@code node}, based on this node's own probes. It is 0 right after a
+     * response and is always finite.
+     */
     public double suspicionLevel(long nowNanos, NodeId node) {
         Peer peer = state.findPeer(node);
         if (peer == null) {
@@ -226,7 +256,9 @@ public final class Swim {
         return peer.suspicionLevel.level(nowNanos, distribution, state.loss.probability());
     }
 
-    /** The 99th percentile of the round trips to {@code node}; empty before the first. */
+    /**
+     * Returns the estimated 99th percentile of the round-trip time to {@code node}, or empty if there are no samples.
+     */
     public Optional<Duration> roundTripP99(NodeId node) {
         Peer peer = state.findPeer(node);
         if (peer == null || peer.roundTrips.sampleCount() == 0) {
@@ -236,18 +268,18 @@ public final class Swim {
                 Duration.ofNanos(peer.roundTrips.p99Nanos(state.prior).orElse(0)));
     }
 
-    /** Whether this node reaches {@code node} without help, as far as it knows. */
+    /** Returns the state of the direct link to {@code node}, which is UP until probes show otherwise. */
     public Link link(NodeId node) {
         Peer peer = state.findPeer(node);
         return peer == null ? Link.UP : peer.link;
     }
 
-    /** How often something happened since the start. */
+    /** Returns the current value of a counter. */
     public long count(SwimCounter counter) {
         return state.counterValue(counter);
     }
 
-    /** How much this machine holds in memory. */
+    /** Returns the sizes of the internal collections, for checking that memory use is bounded. */
     public CollectionSizes collectionSizes() {
         return new CollectionSizes(
                 state.table.size(),
@@ -257,12 +289,15 @@ public final class Swim {
                 locator.unknownNodeCount());
     }
 
-    /** A sum over all that is believed alive or suspect: equal on two nodes that believe the same. */
+    /**
+     * Returns a checksum of all alive and suspect members, including this node. Nodes whose states have converged have
+     * the same digest.
+     */
     public long digest() {
         return state.digest();
     }
 
-    /** How long a node that is accused now has to refute at least, in this cluster. */
+    /** Returns the minimum time that a suspect has to refute, for the current cluster size. */
     public Duration minSuspicionTimeout() {
         return Duration.ofNanos(state.minSuspicionTimeoutNanos());
     }
@@ -282,7 +317,10 @@ public final class Swim {
         recipients.forEach(recipient -> state.send(recipient.node(), new SwimMessage.Gossip()));
     }
 
-    /** Notices that this node stood still: a tick was due, and nothing happened for longer than a quarter of a period. */
+    /**
+     * Detects that this process stalled: a tick was due, but no input was handled for more than a quarter of a protocol
+     * period. Called at the start of every input.
+     */
     private void detectStall(long nowNanos) {
         long idleSinceNanos = nextTickNanos - lastInputNanos > 0 ? nextTickNanos : lastInputNanos;
         long stalledNanos = nowNanos - nextTickNanos > 0 ? nowNanos - idleSinceNanos : 0;
@@ -299,7 +337,10 @@ public final class Swim {
         }
     }
 
-    /** A late tick of its own says that this node is slow, whatever made it so; counts once a period. */
+    /**
+     * A late tick indicates that this node is slow, whatever the cause. It worsens local health at most once per
+     * protocol period.
+     */
     private void worsenHealthForLateTick(long nowNanos) {
         if (state.isEnabled(SwimRule.LATE_TIMERS) && nowNanos - lastLateTickPenaltyNanos >= state.protocolPeriodNanos) {
             lastLateTickPenaltyNanos = nowNanos;
@@ -329,7 +370,10 @@ public final class Swim {
         return state.drainOutputs();
     }
 
-    /** What only now came up is not late, however long there was nothing of its kind to do. */
+    /**
+     * Returns the earliest deadline of all components. Deadlines of components that were idle are moved up to now, so
+     * that new work is not mistaken for a stall.
+     */
     private long computeNextTickNanos(long nowNanos) {
         long due = Instants.earlier(prober.nextTickNanos(), antiEntropy.nextTickNanos());
         if (locator.hasTargets()) {
@@ -351,13 +395,13 @@ public final class Swim {
     }
 
     /**
-     * How much a machine holds in memory; each number has a bound whatever it is told.
+     * The sizes of the state machine's collections. Each is bounded regardless of the input.
      *
-     * @param members nodes it believes in, itself apart
-     * @param peers nodes of which it has first-hand records
-     * @param updates gossip updates that wait to be passed on
-     * @param tombstones nodes that are remembered as gone
-     * @param unknownNodes nodes that it looks for because something was heard of them
+     * @param members the nodes in the member table, which excludes the local node
+     * @param peers the nodes for which there are local measurements
+     * @param updates the updates in the gossip queue
+     * @param tombstones the tombstones of nodes that left or were removed
+     * @param unknownNodes the unknown nodes that are being pinged because gossip mentioned them
      */
     public record CollectionSizes(int members, int peers, int updates, int tombstones, int unknownNodes) {}
 }

@@ -39,32 +39,36 @@ import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
 import org.slf4j.event.Level;
 
 /**
- * Drives {@link Swim}: turns frames, ticks and the cluster's events into its inputs, and its outputs into frames, events and
- * the {@link SwimView}. Decides nothing.
+ * Runs the {@link Swim} state machine. It turns frames, timer ticks and Pekko cluster events into inputs, and turns the
+ * outputs into frames, listener calls and updates of the {@link SwimView}. It makes no protocol decisions.
  */
 final class SwimActor extends AbstractBehavior<SwimActor.Command> implements SwimOutput.Handler {
-    /** In clusters of any size, what is published costs the same: it becomes rarer by this for each node. */
+    /**
+     * Each member adds this much to the time between two health snapshots, so that publishing takes the same share of
+     * CPU time at any cluster size.
+     */
     private static final long PUBLISH_DELAY_NANOS_PER_NODE = 1_000_000;
-    /** How long after a stall the streams have to hand over what came meanwhile. */
+    /**
+     * The time by which a tick is delayed after a stall, so that Artery can deliver the frames that arrived during the
+     * stall.
+     */
     private static final Duration DRAIN_DELAY = Duration.ofMillis(25);
 
-    /** What the actor is told. */
     sealed interface Command extends DeadLetterSuppression {}
 
-    /** A frame that arrived, not yet looked at. */
+    /** A frame from another node, not yet decoded. */
     record FrameReceived(ControlFrame frame) implements Command {}
 
-    /** Replaces the contact points. */
     record SetContactPoints(List<ContactPoint> contacts) implements Command {
         SetContactPoints {
             contacts = List.copyOf(contacts);
         }
     }
 
-    /** What this node says of itself from now on; the version is SWIM's business. */
+    /** Replaces the local node's metadata. The version is ignored, because the state machine assigns it. */
     record SetMetadata(Metadata metadata) implements Command {}
 
-    /** Adds a listener; it is told the present first. Identity counts. */
+    /** Adds a listener and replays the current state to it. Instances are compared by identity. */
     static final class AddListener implements Command {
         private final Consumer<SwimOutput> listener;
 
@@ -73,10 +77,9 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
         }
     }
 
-    /** Removes what {@code registration} added. */
+    /** Removes the listener that {@code registration} added. */
     record RemoveListener(AddListener registration) implements Command {}
 
-    /** An event of Pekko's cluster. */
     record ClusterEventReceived(ClusterDomainEvent event) implements Command {}
 
     private enum Tick implements Command {
@@ -85,12 +88,12 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
     }
 
     /**
-     * What the actor works with.
+     * The actor's dependencies.
      *
-     * @param swim the machine, from now on the actor's own
-     * @param probeIntervalNanos its protocol period
+     * @param swim the state machine, which only the actor may use from now on
+     * @param probeIntervalNanos the protocol period
      * @param clockNanos a monotonic clock
-     * @param stopNode ends this node in good order, unless that is under way
+     * @param stopNode shuts this node down gracefully, unless it is already shutting down
      */
     record Setup(
             Swim swim,
@@ -127,7 +130,9 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
         scheduleNextTick();
     }
 
-    /** An actor that runs {@code setup}; it is to be told the cluster's events as {@link ClusterEventReceived}. */
+    /**
+     * Creates the behavior. The caller must subscribe it to cluster events, wrapped in {@link ClusterEventReceived}.
+     */
     static Behavior<Command> create(Setup setup) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new SwimActor(context, timers, setup)));
     }
@@ -176,9 +181,8 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
     private Behavior<Command> onClusterEvent(ClusterDomainEvent event) {
         if (event instanceof ClusterShuttingDown$) {
             isShuttingDown = true;
-            return isClusterMember
-                    ? this
-                    : performOutputs(swim.remove(nowNanos(), swim.self())); // or the others would look for it
+            // Announce the departure, or peers would keep probing this node.
+            return isClusterMember ? this : performOutputs(swim.remove(nowNanos(), swim.self()));
         } else if (event instanceof MemberEvent change) {
             NodeId node = MembershipView.toNodeId(change.member().uniqueAddress());
             return node.equals(swim.self()) ? onSelfMemberEvent(change) : onOtherMemberEvent(change, node);
@@ -197,8 +201,11 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
     }
 
     /**
-     * When this node shuts down, Pekko reports every member as removed; that is not so. Others may know of a removal earlier, and SWIM
-     * from them; until this node's cluster does, a member that was cleared stays unavailable.
+     * Handles a cluster event about another member.
+     *
+     * <p>While this node shuts down, Pekko reports every member as removed, so those events are not passed to SWIM.
+     * SWIM may also receive a removal by gossip before the local Pekko cluster does. A downed member must stay
+     * unavailable until then, so its entry in the view is cleared only here.
      */
     private Behavior<Command> onOtherMemberEvent(MemberEvent change, NodeId node) {
         if (change instanceof MemberRemoved) {
@@ -263,10 +270,13 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
 
     @Override
     public void onIsolationChanged(SwimOutput.IsolationChanged output) {
-        // looked up by lookAround
+        // Handled by updateIsolation, which runs after every input.
     }
 
-    /** The only member misses nobody, whoever else was heard of: a node that was refused, and has ended since, is no company. */
+    /**
+     * Publishes changes of the isolation state. The only member of a cluster is never isolated, even if SWIM has seen
+     * other nodes, such as one that was rejected when joining and has since stopped.
+     */
     private void updateIsolation() {
         Isolation next = isClusterMember && otherClusterMembers.isEmpty() ? Isolation.CONNECTED : swim.isolation();
         if (next != isolation) {
@@ -363,7 +373,10 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
         return Collections.unmodifiableSortedMap(counts);
     }
 
-    /** A node whose failure detection broke is deaf to the others, so it must not stay. */
+    /**
+     * Stops the node if the actor stopped unexpectedly, because a node without failure detection cannot answer probes
+     * and must not stay in the cluster.
+     */
     private Behavior<Command> onPostStop() {
         setup.view().publish(MembershipHealth.UNKNOWN, collectCounters());
         setup.view().clear();

@@ -8,11 +8,11 @@ import java.util.Locale;
 import java.util.function.Supplier;
 
 /**
- * The settings under {@code muster.swim}.
+ * The settings under {@code muster.swim}, for the selected profile.
  *
- * @param swim of the chosen profile
- * @param linkFailedAfter how long Pekko's own heartbeats must be missing, while others reach the node, before it is
- *     reported unreachable; 1 s to 10 min
+ * @param swim the protocol settings
+ * @param linkFailedAfter how long Pekko's heartbeats from a node must be missing, while other members still reach it,
+ *     before it is reported as unreachable; 1 s to 10 min
  */
 public record SwimConfig(SwimSettings swim, Duration linkFailedAfter) {
     static final String CONFIG_PATH = "muster.swim";
@@ -21,7 +21,6 @@ public record SwimConfig(SwimSettings swim, Duration linkFailedAfter) {
     private static final Duration MIN_LINK_FAILED_AFTER = Duration.ofSeconds(1);
     private static final Duration MAX_LINK_FAILED_AFTER = Duration.ofMinutes(10);
 
-    /** Checks the time that a link may be down. */
     public SwimConfig {
         if (linkFailedAfter.compareTo(MIN_LINK_FAILED_AFTER) < 0
                 || linkFailedAfter.compareTo(MAX_LINK_FAILED_AFTER) > 0) {
@@ -31,9 +30,11 @@ public record SwimConfig(SwimSettings swim, Duration linkFailedAfter) {
     }
 
     /**
-     * Reads the profile that {@code config}, the configuration of an actor system, names.
+     * Reads the settings of the profile that {@code muster.swim.profile} selects.
      *
-     * @throws IllegalArgumentException if a value is missing, has the wrong type or is out of range; names the key
+     * @param config the configuration of an actor system
+     * @throws IllegalArgumentException if a value is missing, has the wrong type or is out of range; the message names
+     *     the key
      */
     public static SwimConfig fromConfig(Config config) {
         try {
@@ -43,7 +44,7 @@ public record SwimConfig(SwimSettings swim, Duration linkFailedAfter) {
         }
     }
 
-    /** The profile that is chosen under {@code root}. */
+    /** Returns the value of the {@code profile} key under {@code root}, which must be local, lan or wan. */
     public static String readProfileName(Config config, String root) {
         String profile = config.getString(root + ".profile").toLowerCase(Locale.ROOT);
         if (!PROFILES.contains(profile)) {
@@ -53,7 +54,7 @@ public record SwimConfig(SwimSettings swim, Duration linkFailedAfter) {
         return profile;
     }
 
-    /** The settings of a profile that is known to exist. */
+    /** Reads the settings of the given profile, which must exist. */
     static SwimConfig fromProfile(Config config, String profile) {
         String key = CONFIG_PATH + "." + profile;
         String probe = key + ".probe.";
@@ -93,7 +94,10 @@ public record SwimConfig(SwimSettings swim, Duration linkFailedAfter) {
                         config.getDuration(key + ".link-failed-after")));
     }
 
-    /** The settings themselves say which of their values is wrong; this says where it stands in the configuration. */
+    /**
+     * Calls a settings constructor and rewrites its validation error to name the configuration key. The message must
+     * start with the name of the invalid field, which is converted to kebab case and appended to {@code keyPrefix}.
+     */
     public static <S> S withConfigKeyInErrors(String keyPrefix, Supplier<S> factory) {
         try {
             return factory.get();

@@ -1,45 +1,48 @@
 package dev.muster.membership.swim;
 
-/** What the machine counts, since it was made. */
+/**
+ * The event counters of {@link Swim}, cumulative since it was created. The constant names are published as metric
+ * names.
+ */
 public enum SwimCounter {
-    /** Probes begun. */
+    /** Probes that this node started. */
     PROBES,
-    /** Probes that a direct answer ended. */
+    /** Probes that the target acknowledged directly. */
     PROBES_ANSWERED,
-    /** Probes that only a helper's answer ended. */
+    /** Probes that were acknowledged only through a helper (an indirect probe). */
     PROBES_ANSWERED_INDIRECTLY,
-    /** Probes that nobody answered, so that the target was accused. */
+    /** Probes that got no ack, which makes the target a suspect. */
     PROBES_FAILED,
-    /** Probes without a verdict, because this node stalled or heard nobody. */
+    /** Probes whose result was discarded because this node stalled or received no packets at all. */
     PROBES_VOID,
-    /** Nacks that helpers owed and did not send. */
+    /** Nacks that were expected from helpers but did not arrive. */
     NACKS_MISSED,
-    /** Times this node heard itself accused and raised its incarnation. */
+    /** Times this node raised its incarnation to refute a suspicion. */
     REFUTATIONS,
-    /** Suspicions begun, of any origin. */
+    /** Suspicions that started, whether from a local probe or from gossip. */
     SUSPICIONS,
-    /** Suspicions that ran out here. */
+    /** Suspicions that timed out on this node, making the suspect unreachable. */
     CONVICTIONS,
-    /** Nodes probed as a witness. */
+    /** Probes that this node sent to confirm another node's suspicion. */
     WITNESSED,
-    /** Witness requests refused, as too many were under way. */
+    /** Witness requests that were rejected because too many witness probes were in flight. */
     WITNESSES_REFUSED,
-    /** Indirect pings refused, as too many were under way. */
+    /** Indirect ping requests that were rejected because too many were in flight. */
     RELAYS_REFUSED,
-    /** Accusations sent back to a node that spoke as if it were not accused. */
+    /** Times a suspect, unreachable or removed node was sent its own state because it appeared unaware of it. */
     ECHOES,
-    /** Exchanges begun, because digests stayed different or in their regular turn. */
+    /** Anti-entropy exchanges that this node started. */
     EXCHANGES,
-    /** Facts that were not plausible: an incarnation far beyond what is known, or a run that cannot be. */
+    /** Updates that were dropped because the incarnation or metadata version was implausibly high. */
     IMPLAUSIBLE_FACTS,
-    /** Facts about nodes that are gone, answered with the proof. */
+    /** Updates about, or packets from, nodes that have a tombstone. */
     STALE_FACTS,
-    /** New nodes that were turned away, as the table is full. */
+    /** New nodes that were rejected because the member table was full. */
     MEMBERS_REFUSED,
-    /** Nodes that were heard of and not looked for, as too many are. */
+    /** Unknown nodes from gossip that were not pinged because too many were already pending. */
     STRANGERS_REFUSED,
-    /** Times this node noticed that it had stalled. */
+    /** Times this node detected that its own process had stalled. */
     STALLS,
-    /** Updates sent as gossip. */
+    /** Updates that were piggybacked on outgoing packets. */
     RUMORS_SENT
 }

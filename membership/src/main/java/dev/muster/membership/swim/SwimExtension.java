@@ -38,12 +38,17 @@ import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.ClusterEvent.ClusterDomainEvent;
 
 /**
- * The SWIM of one actor system. Every actor system has this extension; SWIM itself runs where the system is a node of a
- * cluster whose failure detector is {@link SwimFailureDetector}. Elsewhere the extension costs nothing and knows nothing.
- * Thread safe.
+ * The Pekko extension that runs SWIM for an actor system.
+ *
+ * <p>The extension is loaded in every actor system, but it starts SWIM only if the system uses the cluster provider
+ * with {@link SwimFailureDetector} as its failure detector. Otherwise it uses no resources, ignores commands and
+ * returns empty results. Thread safe.
  */
 public final class SwimExtension implements Extension {
-    /** Gives each actor a thread of its own. */
+    /**
+     * A pinned dispatcher, which gives each membership actor its own thread so that blocking user code cannot delay
+     * probes.
+     */
     public static final String DISPATCHER = "muster.swim.dispatcher";
 
     public static final String FAILURE_DETECTOR_KEY = "pekko.cluster.failure-detector.implementation-class";
@@ -56,7 +61,7 @@ public final class SwimExtension implements Extension {
     private final String clusterName;
     private final Optional<Running> running;
 
-    /** What there is where SWIM runs. */
+    /** The components that exist only if SWIM is enabled. */
     private record Running(NodeId self, SwimView view, ControlTransport transport, ActorRef actor) {}
 
     SwimExtension(ExtendedActorSystem system) {
@@ -65,27 +70,33 @@ public final class SwimExtension implements Extension {
         this.running = isEnabled(system, config) ? Optional.of(start(system, config)) : Optional.empty();
     }
 
-    /** The one of {@code system}. */
+    /** Returns the extension of {@code system}. */
     public static SwimExtension get(ActorSystem system) {
         return SwimExtensionId.INSTANCE.get(system);
     }
 
-    /** This node; empty where SWIM does not run. */
+    /** Returns the id of the local node, or empty if SWIM is not enabled. */
     public Optional<NodeId> self() {
         return running.map(Running::self);
     }
 
-    /** The name whose nodes hear each other: {@code muster.cluster-name} where it is set, else the actor system's. */
+    /**
+     * Returns {@code muster.cluster-name}, or the name of the actor system if that is not set. Frames from nodes with
+     * another cluster name are dropped.
+     */
     public String clusterName() {
         return clusterName;
     }
 
-    /** The last levels, never older than about a protocol period. */
+    /** Returns the latest health snapshot, which is about one protocol period old at most. */
     public MembershipHealth health() {
         return running.map(swim -> swim.view().health()).orElse(MembershipHealth.UNKNOWN);
     }
 
-    /** The counters of the machine, which are as old as {@link #health}, and of the transport. */
+    /**
+     * Returns the counters of the state machine, which are published together with {@link #health}, and those of the
+     * transport.
+     */
     public SwimMetrics metrics() {
         return running.map(swim -> {
                     SortedMap<String, Long> counts = new TreeMap<>(swim.view().counts());
@@ -96,8 +107,10 @@ public final class SwimExtension implements Extension {
     }
 
     /**
-     * Calls {@code listener} on SWIM's own thread: first with all that is known, as changes from nothing, then with each
-     * change, in the order of the machine's outputs. It must not block. Where SWIM does not run it is never called.
+     * Registers a listener for the state machine's events. It first receives the current state, with every member
+     * reported as new, and then each change in order.
+     *
+     * <p>The listener runs on the SWIM actor's thread and must not block. It is never called if SWIM is not enabled.
      */
     public Subscription addListener(Consumer<SwimOutput> listener) {
         SwimActor.AddListener registration = new SwimActor.AddListener(listener);
@@ -105,21 +118,24 @@ public final class SwimExtension implements Extension {
         return () -> sendToActor(new SwimActor.RemoveListener(registration));
     }
 
-    /** Replaces the contact points: each is asked until a node is known there, and again when that is gone. */
+    /** Replaces the contact points. Each one is pinged whenever no reachable node is known at its address. */
     public void setContactPoints(Collection<ContactPoint> contacts) {
         sendToActor(new SwimActor.SetContactPoints(List.copyOf(contacts)));
     }
 
     /**
-     * Makes {@code metadata} what this node says of itself to all.
+     * Replaces the local node's metadata, which is gossiped to all members.
      *
-     * @throws IllegalArgumentException if it has more than {@link Metadata#MAX_BYTES} bytes
+     * @throws IllegalArgumentException if it is longer than {@link Metadata#MAX_BYTES} bytes
      */
     public void setMetadata(byte[] metadata) {
         sendToActor(new SwimActor.SetMetadata(new Metadata(0, metadata)));
     }
 
-    /** {@code node} is being downed and can act no more: Pekko is told at once that it is unavailable. */
+    /**
+     * Makes the failure detector report {@code node} as unavailable immediately. Call this when the node is being
+     * downed and can no longer act.
+     */
     public void markDowned(NodeId node) {
         running.ifPresent(swim -> swim.view().markDowned(node));
     }
@@ -144,7 +160,8 @@ public final class SwimExtension implements Extension {
         NodeId self = MembershipView.toNodeId(cluster.selfUniqueAddress());
         SwimView view = new SwimView();
         ControlTransport transport = new ControlTransport(system, ACTOR_NAME);
-        RandomGenerator random = new SecureRandom(); // whoever could foresee a sequence could answer for another
+        // Predictable sequence numbers would let a node forge another node's acks.
+        RandomGenerator random = new SecureRandom();
         Swim swim = new Swim(self, system.startTime(), settings.swim(), random, System.nanoTime());
         SwimActor.Setup setup = new SwimActor.Setup(
                 swim,
@@ -166,7 +183,10 @@ public final class SwimExtension implements Extension {
         return new Running(self, view, transport, actor);
     }
 
-    /** {@code behavior} on a thread of its own, told of the frames that others send it and of all events of the cluster. */
+    /**
+     * Returns the props of an actor that runs {@code behavior} on its own thread and receives control frames from other
+     * nodes and all Pekko cluster events.
+     */
     public static <C> Props clusterActorProps(
             Class<C> commandClass,
             Function<ControlFrame, C> wrapFrame,
@@ -184,7 +204,10 @@ public final class SwimExtension implements Extension {
                 DispatcherSelector.fromConfig(DISPATCHER));
     }
 
-    /** A member tells the others and stops as if it was downed; a node that is no member only stops. */
+    /**
+     * Shuts down the local node. A cluster member downs itself, which notifies the other members, and any other node
+     * runs coordinated shutdown directly.
+     */
     public static void stopNode(Cluster cluster) {
         ExtendedActorSystem system = cluster.system();
         if (system.isTerminating()) {
@@ -201,12 +224,16 @@ public final class SwimExtension implements Extension {
         }
     }
 
-    /** Named in this module's {@code reference.conf}, so that every actor system makes its {@link SwimExtension} when it starts. */
+    /**
+     * The id of {@link SwimExtension}. This module's {@code reference.conf} lists it under
+     * {@code pekko.library-extensions}, so every actor system loads the extension at startup. Applications do not need
+     * to use it.
+     */
     public static final class SwimExtensionId extends AbstractExtensionId<SwimExtension>
             implements ExtensionIdProvider {
         static final SwimExtensionId INSTANCE = new SwimExtensionId();
 
-        /** Called by Pekko. */
+        /** Creates the id. Pekko calls this constructor by reflection. */
         public SwimExtensionId() {}
 
         @Override

@@ -22,33 +22,43 @@ import org.apache.pekko.remote.FailureDetectorWithAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells Pekko Cluster whether one of its members is reachable, as SWIM sees it. It is chosen by one setting,
- * {@code pekko.cluster.failure-detector.implementation-class}.
+ * A Pekko Cluster failure detector that reports reachability according to SWIM. Enable it with:
  *
- * <p>A node is unavailable when SWIM holds the run at its address for unreachable, or knows that another run listens there. SWIM alone does not know what Pekko's own
- * heartbeats know: whether the direct link carries what the two nodes say to each other. So a node is unavailable too when
- * their φ (Hayashibara et al., SRDS 2004) has reached the threshold:
+ * <pre>{@code
+ * pekko.cluster.failure-detector.implementation-class = "dev.muster.membership.swim.SwimFailureDetector"
+ * }</pre>
+ *
+ * <p>A node is unavailable if SWIM has marked it unreachable, if another process now listens at its address, or if it
+ * is being downed.
+ *
+ * <p>SWIM can reach a node through helpers even if the direct link to it is broken, so this detector also evaluates
+ * Pekko's own heartbeats. When their φ (Hayashibara et al., SRDS 2004) reaches
+ * {@code pekko.cluster.failure-detector.threshold} (default 8), the node becomes unavailable:
  *
  * <ul>
- *   <li>at once, when SWIM does not know the node, or hears nobody itself: as with Pekko's own detector. Nodes without SWIM,
- *       during an upgrade, are watched like this;
- *   <li>after {@code link-failed-after}, when SWIM reaches the node through helpers only, or holds it for alive: then the
- *       node lives and the link is dead, and it is for the downing of the cluster to decide which end goes;
- *   <li>not at all while it is suspected and may still refute.
+ *   <li>after one heartbeat interval, much as with Pekko's own detector, if SWIM has no state for the node or the local
+ *       node is isolated. This covers nodes that run without SWIM during an upgrade.
+ *   <li>after {@code muster.swim.<profile>.link-failed-after} (15 s in the default profile), if SWIM considers the node
+ *       alive or reaches it only through helpers. The node is then alive but the link is broken, and the downing
+ *       strategy decides which end to remove.
+ *   <li>not at all while the node is a suspect that can still refute.
  * </ul>
  *
- * <p>Time counts only while this process was looking: heartbeats that are missing after it stalled prove nothing, so one
- * heartbeat interval has to pass under its eyes in each case.
+ * <p>Missing heartbeats prove nothing if the local process was stalled. In every case, the detector must therefore
+ * observe the high φ for at least one heartbeat interval, and a stall restarts the wait.
  *
- * <p>Thread safe. Reading takes no lock of SWIM's.
+ * <p>Thread safe. Queries never wait for the SWIM actor.
  */
 public class SwimFailureDetector implements FailureDetector, FailureDetectorWithAddress {
-    /** What a configuration may call it. */
+    /** The class names that select this detector in a configuration. */
     static final Set<String> CLASS_NAMES =
             Set.of(SwimFailureDetector.class.getName(), "dev.muster.membership.internal.SwimFailureDetector");
 
     private static final double DEFAULT_THRESHOLD = 8;
-    /** A look that comes later than this was held up, unless all come so late. */
+    /**
+     * A longer gap between two calls of {@link #isAvailable} indicates a stall, unless the previous gap was also this
+     * long.
+     */
     private static final long MAX_POLL_GAP_NANOS = 5_000_000_000L;
 
     private final Supplier<Optional<SwimAccess>> accessLookup;
@@ -65,11 +75,17 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
     private long aboveThresholdSinceNanos;
     private long lastPollNanos;
 
-    /** Called by Pekko, for each node that it watches. */
+    /**
+     * Creates a detector. Pekko calls this constructor by reflection, once for each node that it monitors.
+     *
+     * @param config Pekko's failure detector settings
+     * @param eventStream the actor system's event stream, which identifies its SWIM instance
+     */
     public SwimFailureDetector(Config config, EventStream eventStream) {
         this(config, () -> SwimAccess.find(eventStream), System::nanoTime);
     }
 
+    /** Creates a detector with an explicit SWIM lookup and monotonic clock, for tests. */
     public SwimFailureDetector(Config config, Supplier<Optional<SwimAccess>> accessLookup, LongSupplier clockNanos) {
         this.accessLookup = accessLookup;
         this.clockNanos = clockNanos;
@@ -79,7 +95,10 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
         this.heartbeats = new AccrualDetector(settings);
     }
 
-    /** Pekko's detector for other data centers has fewer settings than the one within; the rest are Pekko's defaults. */
+    /**
+     * Falls back to Pekko's defaults for missing keys, because the section for the cross-data-center detector has fewer
+     * settings.
+     */
     private static AccrualSettings readSettings(Config config, double threshold) {
         AccrualSettings defaults = AccrualSettings.pekkoDefaults();
         return new AccrualSettings(
@@ -92,7 +111,9 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
                 threshold);
     }
 
-    /** Pekko takes any positive size; what is taken there must not stop this detector. */
+    /**
+     * Pekko accepts any positive sample size, so a value outside this detector's range is clamped instead of rejected.
+     */
     private static int clampWindowSize(int configured) {
         return Math.max(2, Math.min(AccrualSettings.MAX_SAMPLES, configured));
     }
@@ -138,7 +159,10 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
         return !checkLinkFailed(clockNanos.getAsLong(), gracePeriodNanos) && isReachable;
     }
 
-    /** Only the member itself answers Pekko's heartbeats; a later run at its address is proof that it has ended. */
+    /**
+     * Only the monitored member answers Pekko's heartbeats, so a different uid at its address proves that it has
+     * terminated.
+     */
     private boolean isReachable(SwimView.PeerState peerState) {
         boolean isReplaced =
                 monitoredNode != null && !peerState.memberState().node().equals(monitoredNode);
@@ -150,7 +174,10 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
         return mayStillRefute ? Long.MAX_VALUE : Math.max(heartbeatIntervalNanos, linkFailedAfterNanos);
     }
 
-    /** Once reported, a link stays so until a heartbeat comes through: what SWIM thinks meanwhile repairs nothing. */
+    /**
+     * Updates the link state and returns whether φ has been at or above the threshold for the grace period. A reported
+     * failure persists until a heartbeat arrives, because a change in SWIM's state does not repair the link.
+     */
     private boolean checkLinkFailed(long nowNanos, long gracePeriodNanos) {
         boolean hasJustStalled = nowNanos - lastPollNanos > MAX_POLL_GAP_NANOS && !wasLastPollLate;
         wasLastPollLate = nowNanos - lastPollNanos > MAX_POLL_GAP_NANOS;
@@ -173,7 +200,7 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
         return currentAddress == null ? Optional.empty() : access.view().findByAddress(currentAddress);
     }
 
-    /** Pekko may make a detector before SWIM has started, so it looks until it finds it. */
+    /** Pekko may create a detector before SWIM has started, so the lookup is repeated until it succeeds. */
     private Optional<SwimAccess> findSwimAccess() {
         SwimAccess found = swim;
         if (found == null) {
@@ -184,29 +211,33 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
     }
 
     /**
-     * What a {@link SwimFailureDetector} needs of the SWIM of its actor system. Pekko gives a detector nothing to find it by
-     * but the event stream of the system, which is one object for each system; so this keeps the one process-wide table that
-     * the module has, from event streams to SWIMs. It holds the streams weakly and what it holds knows no actor system, so a
-     * system that ends badly leaks nothing.
+     * Gives a {@link SwimFailureDetector} access to the SWIM instance of its actor system.
      *
-     * @param view what SWIM holds
-     * @param linkFailedAfter how long heartbeats must be missing while others reach a node
+     * <p>The event stream is the only object that Pekko passes to a detector that identifies the system. This class
+     * therefore keeps a static map keyed by event stream, the only process-wide state in this module. The keys are weak
+     * and the values do not reference the actor system, so a system that terminates abnormally does not leak.
+     *
+     * @param view the state that SWIM publishes
+     * @param linkFailedAfter how long Pekko's heartbeats must be missing, while other members still reach the node,
+     *     before the link counts as failed
      */
     public record SwimAccess(SwimView view, Duration linkFailedAfter) {
         private static final Map<EventStream, SwimAccess> BY_EVENT_STREAM =
                 Collections.synchronizedMap(new WeakHashMap<>());
 
-        /** Makes this the SWIM of the actor system with {@code eventStream}. */
+        /** Registers this instance for the actor system that owns the event stream. */
         void register(EventStream eventStream) {
             BY_EVENT_STREAM.put(eventStream, this);
         }
 
-        /** The system of {@code eventStream} has ended. */
+        /** Removes the registration when the actor system has terminated. */
         static void unregister(EventStream eventStream) {
             BY_EVENT_STREAM.remove(eventStream);
         }
 
-        /** The SWIM of the actor system with {@code eventStream}; empty when there is none, or not yet. */
+        /**
+         * Returns the instance for the actor system that owns the event stream, or empty if SWIM has not started there.
+         */
         public static Optional<SwimAccess> find(EventStream eventStream) {
             return Optional.ofNullable(BY_EVENT_STREAM.get(eventStream));
         }

@@ -4,68 +4,73 @@ import dev.muster.membership.NodeId;
 import java.util.List;
 import java.util.Optional;
 
-/** What nodes say to each other; beside each message a packet carries gossip. */
+/** A message of the SWIM protocol. Each message travels in a {@link Packet}, together with piggybacked gossip. */
 public sealed interface SwimMessage {
     /**
-     * Are you there? A {@code target} of {@link NodeId#ANY_RUN} asks whoever listens.
+     * A direct probe, which the target answers with an {@link Ack}.
      *
-     * @param sequence random, so that no one else can answer
-     * @param target the run that is meant
+     * @param sequence a random number, so that no other node can forge the ack
+     * @param target the node to probe; if its uid is {@link NodeId#ANY_RUN}, any node at that address responds
      */
     record Ping(long sequence, NodeId target) implements SwimMessage {}
 
     /**
-     * Ask another node for me (SWIM section 3.1).
+     * Asks a helper to ping the target on the sender's behalf. This is the ping-req of SWIM section 3.1.
      *
-     * @param sequence of the asker's own ping, to be repeated in the answer
-     * @param target the run that is meant
+     * @param sequence the sequence number of the sender's own ping, which the helper repeats in its ack or nack
+     * @param target the node to probe
      */
     record IndirectPing(long sequence, NodeId target) implements SwimMessage {}
 
     /**
-     * It is there: {@code subject} itself answers, or a helper passes its answer on.
+     * The response to a ping, sent by the target itself or forwarded by a helper.
      *
-     * @param sequence of the ping
-     * @param subject who answered
-     * @param recipientStatus what the sender believes of the addressee; empty when it does not know it
-     * @param digest the sum over what the sender believes of all
+     * @param sequence the sequence number of the ping
+     * @param subject the node that responded to the ping
+     * @param recipientStatus the recipient's status in the sender's member table, or empty if it is not in that table
+     * @param digest the checksum of the sender's member table, for anti-entropy
      */
     record Ack(long sequence, NodeId subject, Optional<RecipientStatus> recipientStatus, long digest)
             implements SwimMessage {}
 
-    /** I am well, and your target has not answered me yet (Lifeguard section IV.A). */
+    /**
+     * A helper's notice that the target of an indirect ping has not responded yet. It shows the requester that the
+     * helper is reachable (Lifeguard section IV.A).
+     */
     record Nack(long sequence) implements SwimMessage {}
 
     /**
-     * Another run listens here: the sender. The one that was asked for is gone for certain.
+     * The response to a ping for a different uid. The sender now listens at that address, which proves that the pinged
+     * node has terminated.
      *
-     * @param sequence of the ping
-     * @param replacedNode the run that was asked for
+     * @param sequence the sequence number of the ping
+     * @param replacedNode the node that the ping was addressed to
      */
     record NodeReplaced(long sequence, NodeId replacedNode) implements SwimMessage {}
 
-    /** I accuse {@code target}: probe it now, and say so if it does not answer you either. */
+    /** Asks the recipient to probe a suspect immediately, and to confirm the suspicion if that probe also fails. */
     record WitnessRequest(NodeId target, long incarnation) implements SwimMessage {}
 
-    /** Nothing but gossip. */
+    /** An empty message, for a packet that carries only gossip. */
     record Gossip() implements SwimMessage {}
 
-    /** What I believe, as one number for each bucket of nodes: send me the facts of those that differ. */
+    /**
+     * Starts an anti-entropy exchange with one checksum per bucket of the sender's member table. The recipient replies
+     * with its states in the buckets that differ.
+     */
     record BucketChecksums(List<Integer> checksums) implements SwimMessage {
-        /** Copies the list. */
         public BucketChecksums {
             checksums = List.copyOf(checksums);
         }
     }
 
     /**
-     * Facts of the buckets that differed.
+     * The member states in the buckets whose checksums differed during an anti-entropy exchange.
      *
-     * @param states some of them; more may follow in other packets
-     * @param requestedBuckets the buckets to be answered with the addressee's facts; empty when nothing is wanted
+     * @param states a batch of states; more may follow in further packets
+     * @param requestedBuckets the buckets whose states the recipient should send back; may be empty
      */
     record BucketStates(List<MemberState> states, List<Integer> requestedBuckets) implements SwimMessage {
-        /** Copies the lists. */
         public BucketStates {
             states = List.copyOf(states);
             requestedBuckets = List.copyOf(requestedBuckets);
@@ -73,23 +78,23 @@ public sealed interface SwimMessage {
     }
 
     /**
-     * What an answering node believes of the one it answers, so that an accused node learns of it from any peer it talks to.
+     * The state that the sender of an ack has stored for the ack's recipient. It lets a suspect discover the suspicion
+     * from any peer that it pings.
      *
-     * @param status the status it is held in
-     * @param incarnation the incarnation that is known
+     * @param status the recipient's status in the sender's member table
+     * @param incarnation the recipient's incarnation in the sender's member table
      */
     public record RecipientStatus(Status status, long incarnation) {}
 
     /**
-     * One frame on the wire.
+     * The content of one frame on the wire.
      *
-     * @param from who sends it
-     * @param incarnation the sender's own, which is first-hand proof of life
-     * @param message what it is about
-     * @param gossip facts that ride along (SWIM section 4.1)
+     * @param from the sender
+     * @param incarnation the sender's current incarnation, which is direct proof that it is alive
+     * @param message the protocol message
+     * @param gossip the piggybacked membership updates (SWIM section 4.1)
      */
     public record Packet(NodeId from, long incarnation, SwimMessage message, List<MemberState> gossip) {
-        /** Copies the gossip. */
         public Packet {
             gossip = List.copyOf(gossip);
         }

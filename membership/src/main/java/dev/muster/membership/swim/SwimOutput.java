@@ -4,12 +4,12 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.swim.SwimMessage.Packet;
 import java.util.Optional;
 
-/** What the machine wants done or made known. */
+/** An action or event that the {@link Swim} state machine returns for its caller to perform or publish. */
 public sealed interface SwimOutput {
-    /** Calls the method of {@code handler} for this kind of output. */
+    /** Calls the method of {@code handler} that matches the type of this output. */
     void dispatchTo(Handler handler);
 
-    /** Send {@code packet} to the address of {@code to}, whichever run it names. */
+    /** A request to send {@code packet} to the host and port of {@code to}. The uid is ignored. */
     record Send(NodeId to, Packet packet) implements SwimOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -17,7 +17,7 @@ public sealed interface SwimOutput {
         }
     }
 
-    /** The belief about another node changed, from nothing when it is new. */
+    /** The state of another member changed. {@code before} is empty if the member is new. */
     record MemberChanged(Optional<MemberState> before, MemberState after) implements SwimOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -25,7 +25,7 @@ public sealed interface SwimOutput {
         }
     }
 
-    /** Direct probes of {@code peer} began to fail while helpers reach it, or are answered again. */
+    /** The direct link to {@code peer} went down (only indirect probes succeed) or came back up. */
     record LinkChanged(NodeId peer, Link link) implements SwimOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -33,7 +33,7 @@ public sealed interface SwimOutput {
         }
     }
 
-    /** This node stopped hearing anyone, or hears again. */
+    /** This node stopped receiving packets from all peers, or started receiving them again. */
     record IsolationChanged(Isolation isolation) implements SwimOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -41,7 +41,10 @@ public sealed interface SwimOutput {
         }
     }
 
-    /** The others hold this run for gone, as {@code memberState} says: it must stop. */
+    /**
+     * This node must stop, because another node reported it as left or removed, or because it cannot raise its
+     * incarnation any further. {@code memberState} is the update that caused this.
+     */
     record Expelled(MemberState memberState) implements SwimOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -49,29 +52,25 @@ public sealed interface SwimOutput {
         }
     }
 
-    /** One method per kind of output, so a shell that forgets one does not compile. */
+    /** A visitor with one method per output type, so that the compiler checks that all of them are handled. */
     interface Handler {
-        /** To be sent. */
         void onSend(Send output);
 
-        /** To be made known. */
         void onMemberChanged(MemberChanged output);
 
-        /** To be made known. */
         void onLinkChanged(LinkChanged output);
 
-        /** To be made known. */
         void onIsolationChanged(IsolationChanged output);
 
-        /** To stop on. */
+        /** Stops the local node. */
         void onExpelled(Expelled output);
     }
 
-    /** Whether this node reaches another one without help. */
+    /** The state of the direct network link from this node to a peer. */
     public enum Link {
-        /** Its probes are answered. */
+        /** The peer acknowledges direct probes. */
         UP,
-        /** Its own probes are not answered, those of its helpers are. */
+        /** Direct probes fail, but indirect probes through helpers succeed. */
         DOWN
     }
 }

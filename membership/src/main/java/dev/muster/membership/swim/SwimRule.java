@@ -1,52 +1,67 @@
 package dev.muster.membership.swim;
 
 /**
- * The rules of the protocol that a simulation may switch off: those that were added to plain SWIM, to show what each is
- * worth, and those without which it is broken, to show that the simulation notices. A running node keeps all of them.
+ * The protocol rules that a simulation can disable. Disabling an extension to plain SWIM measures its benefit, and
+ * disabling an essential rule checks that the simulation detects the resulting bug. All rules are enabled in
+ * production.
  */
 public enum SwimRule {
-    /** An accused node raises its incarnation above the accusation (SWIM section 4.2). */
+    /** A suspected node refutes the suspicion by raising its incarnation (SWIM section 4.2). */
     REFUTATION,
-    /** At equal incarnation life does not override suspicion (SWIM section 4.2). */
+    /** At equal incarnations, ALIVE does not override SUSPECT (SWIM section 4.2). */
     SUSPECT_OVERRIDES_ALIVE,
-    /** The order of probing is shuffled anew in each round (SWIM section 4.3). */
+    /** The probe order is reshuffled for each round (SWIM section 4.3). */
     RESHUFFLE,
-    /** Death that is learned in an exchange only accuses, so that the node may refute. */
+    /**
+     * UNREACHABLE from an anti-entropy exchange counts only as SUSPECT, so that the node can refute it. UNREACHABLE for
+     * an unknown node is ignored.
+     */
     DISTRUST_STALE_UNREACHABLE,
-    /** A change sets back only its own count of transmissions. */
+    /** Queueing an update for gossip does not reset the transmit counts of other updates. */
     KEEP_TRANSMIT_COUNTS,
-    /** What is gone is remembered, so that stale gossip does not bring it back. */
+    /** Nodes that left or were removed keep a tombstone, so that stale gossip cannot bring them back. */
     TOMBSTONES,
-    /** Two runs at one address are two nodes. */
+    /** Two processes with the same address but different uids are different nodes. */
     DISTINGUISH_UIDS,
 
-    /** A node that misses acks or nacks, or must refute, probes more slowly and patiently (Lifeguard section IV.A). */
+    /**
+     * A node that misses acks or nacks, or has to refute a suspicion, lengthens its probe interval and timeout
+     * (Lifeguard section IV.A).
+     */
     LOCAL_HEALTH,
-    /** Helpers tell that they are well though the target is silent (Lifeguard section IV.A). */
+    /** A helper sends a nack if the target of an indirect probe does not respond (Lifeguard section IV.A). */
     NACKS,
-    /** A suspicion starts long and is shortened by confirmations (Lifeguard section IV.B). */
+    /** A suspicion timeout starts long, and confirmations by other nodes shorten it (Lifeguard section IV.B). */
     CONFIRMATIONS,
-    /** A ping to a suspect tells it so, first (Lifeguard section IV.C). */
+    /**
+     * A ping to a suspect always carries the suspicion, ahead of other gossip (the buddy system of Lifeguard section
+     * IV.C).
+     */
     BUDDY,
 
-    /** A suspicion ages only while this node runs and hears others. */
+    /** Suspicion timeouts advance only while this node is running and receiving packets; see {@link LiveClock}. */
     LIVE_CLOCK,
-    /** A probe during which this node stalled, or heard nobody at all, has no verdict. */
+    /** A probe has no result if this node stalled, or received no packets at all, while it was in flight. */
     VOID_PROBES,
-    /** A node that begins to suspect another asks others to probe it at once. */
+    /** A node whose probe fails asks other members to probe the suspect immediately. */
     WITNESSES,
-    /** The least suspicion covers the way of a refutation through the cluster rather than five periods per decade. */
+    /**
+     * The minimum suspicion timeout is based on the time that a refutation takes to spread, instead of growing with
+     * log10 of the cluster size.
+     */
     REFUTATION_TIME,
-    /** An ack tells the prober what the acker believes of it. */
+    /** An ack contains the status that its sender has stored for the recipient. */
     STATUS_IN_ACK,
-    /** A node that speaks as if it were not accused is told. */
+    /** A suspect or unreachable node that sends packets without refuting is sent its own state. */
     ECHO,
-    /** Acks carry a digest, and nodes whose digests stay different exchange what differs. */
+    /** Acks carry a digest of the member table, and a persistent mismatch starts an anti-entropy exchange. */
     DIGESTS,
-    /** The timeout of a probe follows the measured round trips. */
+    /** The probe timeout adapts to the measured round-trip times. */
     ADAPTIVE_TIMEOUT,
-    /** What others accuse too does not count against the health of a node that missed its answer or nack. */
+    /**
+     * A missing ack or nack does not worsen local health if other nodes also suspect the node that failed to send it.
+     */
     SHARED_BLAME,
-    /** A late timer of its own counts against this node's health. */
+    /** A late tick worsens local health. */
     LATE_TIMERS
 }

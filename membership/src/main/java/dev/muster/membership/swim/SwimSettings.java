@@ -4,25 +4,26 @@ import dev.muster.membership.swim.MemberState.SuspectingNodes;
 import java.time.Duration;
 
 /**
- * How a node probes, suspects and gossips.
+ * The settings of the SWIM protocol.
  *
- * @param probe how nodes are asked for a sign of life
- * @param suspicion how long a node that gave none may refute
- * @param gossip how updates spread
- * @param exchange how differences that gossip left are found
+ * @param probe the settings for probes
+ * @param suspicion the settings for suspicion timeouts
+ * @param gossip the settings for disseminating updates
+ * @param exchange the settings for anti-entropy and tombstones
  */
 public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exchange exchange) {
     /**
-     * How nodes are asked for a sign of life.
+     * The settings for probes.
      *
-     * @param interval the protocol period: one node is probed in each; 10 ms to 1 min. LAN 1 s, local 200 ms, WAN 3 s
-     * @param leastTimeout the shortest wait for a direct ack, however fast the round trips. LAN 50 ms, local 20 ms, WAN 300 ms
-     * @param mostTimeout the longest, and the wait while no round trip is known; shorter than {@code interval}. LAN 500 ms,
-     *     local 100 ms, WAN 2 s
-     * @param helpers how many others are asked to probe a silent target, 0 to 16; default 3
+     * @param interval the protocol period, in which one member is probed; 10 ms to 1 min. Defaults: LAN 1 s, local 200
+     *     ms, WAN 3 s
+     * @param leastTimeout the minimum time to wait for a direct ack, however short the round trips are. Defaults: LAN
+     *     50 ms, local 20 ms, WAN 300 ms
+     * @param mostTimeout the maximum time to wait for a direct ack, also used until a round trip has been measured;
+     *     must be shorter than {@code interval}. Defaults: LAN 500 ms, local 100 ms, WAN 2 s
+     * @param helpers the number of members that are asked for an indirect probe (SWIM's k), 0 to 16; default 3
      */
     public record Probe(Duration interval, Duration leastTimeout, Duration mostTimeout, int helpers) {
-        /** Checks each value and their order. */
         public Probe {
             requireBetween("interval", interval, Duration.ofMillis(10), Duration.ofMinutes(1));
             requireBetween("leastTimeout", leastTimeout, Duration.ofMillis(1), mostTimeout);
@@ -35,15 +36,16 @@ public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exch
     }
 
     /**
-     * How long a node that gave no sign of life may refute.
+     * The settings for the time that a suspect has to refute a suspicion.
      *
-     * @param least the shortest time, reached when enough others confirm; at least two probe intervals. LAN 4 s, local
-     *     2 s, WAN 12 s. In clusters so large that a refutation needs longer to come round, that is the shortest time
-     * @param factor the longest time as a multiple of the shortest, 1 to 20; default 6 (Lifeguard's beta)
-     * @param confirmations how many nodes beside the first suspecting node shorten it to the least, 0 to 3; default 3 (Lifeguard's K)
+     * @param least the minimum timeout, which applies once enough nodes have confirmed the suspicion; at least two
+     *     probe intervals. It is extended in clusters so large that a refutation takes longer to spread. Defaults: LAN
+     *     4 s, local 2 s, WAN 12 s
+     * @param factor the maximum timeout as a multiple of the minimum (Lifeguard's beta), 1 to 20; default 6
+     * @param confirmations the number of additional suspecting nodes that reduces the timeout to the minimum
+     *     (Lifeguard's K), 0 to 3; default 3
      */
     public record Suspicion(Duration least, double factor, int confirmations) {
-        /** Checks each value. */
         public Suspicion {
             requireBetween("least", least, Duration.ofMillis(20), Duration.ofMinutes(10));
             requireBetween("factor", factor, 1.0, 20.0);
@@ -52,17 +54,17 @@ public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exch
     }
 
     /**
-     * How updates spread.
+     * The settings for disseminating updates.
      *
-     * @param interval how often updates are sent while there are any; 10 ms to 1 min. LAN 200 ms, local 50 ms, WAN 500
-     *     ms
-     * @param fanout to how many random nodes each time, 1 to 16; default 3 (WAN 4)
-     * @param retransmits how often one node sends one update, as a multiple of the rounded-up natural logarithm of
-     *     the cluster's size; 1 to 10; default 3 (SWIM's lambda)
-     * @param packetBytes the most bytes of a packet that carries gossip, 1200 to 8192, so that the largest fact fits; default 1400
+     * @param interval the time between gossip rounds while updates are queued; 10 ms to 1 min. Defaults: LAN 200 ms,
+     *     local 50 ms, WAN 500 ms
+     * @param fanout the number of random recipients per round, 1 to 16; default 3 (WAN 4)
+     * @param retransmits how many times a node sends each update, as a multiple of the rounded-up natural logarithm of
+     *     the cluster size (SWIM's lambda); 1 to 10; default 3
+     * @param packetBytes the maximum size of a packet with gossip; 1200, so that the largest member state fits, to
+     *     8192; default 1400
      */
     public record Gossip(Duration interval, int fanout, double retransmits, int packetBytes) {
-        /** Checks each value. */
         public Gossip {
             requireBetween("interval", interval, Duration.ofMillis(10), Duration.ofMinutes(1));
             requireBetween("fanout", fanout, 1, 16);
@@ -72,17 +74,16 @@ public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exch
     }
 
     /**
-     * How differences that gossip left are found, and how long what is gone is remembered.
+     * The settings for anti-entropy and tombstones.
      *
-     * @param interval how often a node compares all it believes with a random other, in clusters of up to 32; longer in
-     *     larger ones. LAN 30 s, local 15 s, WAN 60 s
-     * @param gossipToUnreachable how long an unreachable node is still sent gossip, so that it may refute. LAN 30 s, local
-     *     15 s, WAN 60 s
-     * @param tombstoneLife how long a node that is gone is remembered; default 24 h. Longer than any partition that is to
-     *     heal by itself
+     * @param interval the time between periodic exchanges with a random member; it is extended in clusters of more than
+     *     32 nodes. Defaults: LAN 30 s, local 15 s, WAN 60 s
+     * @param gossipToUnreachable how long an unreachable node continues to receive gossip, so that it can refute.
+     *     Defaults: LAN 30 s, local 15 s, WAN 60 s
+     * @param tombstoneLife how long tombstones are kept. It must exceed the duration of any partition that should heal
+     *     automatically. Default 24 h
      */
     public record Exchange(Duration interval, Duration gossipToUnreachable, Duration tombstoneLife) {
-        /** Checks each value and their order. */
         public Exchange {
             requireBetween("interval", interval, Duration.ofMillis(100), Duration.ofHours(1));
             requireBetween("gossipToUnreachable", gossipToUnreachable, Duration.ZERO, Duration.ofHours(1));
@@ -90,13 +91,12 @@ public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exch
         }
     }
 
-    /** Checks the relations between the parts. */
     public SwimSettings {
         requireBetween("suspicion.least", suspicion.least(), probe.interval().multipliedBy(2), Duration.ofMinutes(10));
         requireBetween("gossip.interval", gossip.interval(), Duration.ofMillis(10), probe.interval());
     }
 
-    /** For nodes on one local network. */
+    /** Returns the defaults for nodes on one local network. */
     public static SwimSettings lan() {
         return new SwimSettings(
                 new Probe(Duration.ofSeconds(1), Duration.ofMillis(50), Duration.ofMillis(500), 3),
@@ -105,12 +105,12 @@ public record SwimSettings(Probe probe, Suspicion suspicion, Gossip gossip, Exch
                 new Exchange(Duration.ofSeconds(30), Duration.ofSeconds(30), Duration.ofHours(24)));
     }
 
-    /** The same with other suspicion. */
+    /** Returns a copy with the given suspicion settings. */
     public SwimSettings with(Suspicion other) {
         return new SwimSettings(probe, other, gossip, exchange);
     }
 
-    /** The same with other gossip. */
+    /** Returns a copy with the given gossip settings. */
     public SwimSettings with(Gossip other) {
         return new SwimSettings(probe, suspicion, other, exchange);
     }

@@ -21,10 +21,13 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** What the parts of the machine share: who this node is, what it believes, and what it wants done. */
-@SuppressWarnings("EnumOrdinal") // an index into the counts, which never leaves this class
+/**
+ * The mutable state that the components of {@link Swim} share: the local node's own state, the member table, the gossip
+ * queue, measurements and pending outputs. Not thread safe.
+ */
+@SuppressWarnings("EnumOrdinal") // ordinals only index the private counter array
 final class SwimState {
-    /** What a packet with an ack takes beside its gossip and the hosts of its sender and of the node it is about. */
+    /** The size of an ack packet, excluding its gossip and the host names of its sender and subject. */
     private static final int HEADER_BYTES = 72;
 
     final SwimSettings settings;
@@ -47,9 +50,9 @@ final class SwimState {
     private int clusterSizeOfCachedTimeout = -1;
     private long cachedMinSuspicionTimeoutNanos;
 
-    /** This node, as it wants to be believed. */
+    /** The state that the local node publishes about itself. */
     MemberState self;
-    /** When a belief last changed. */
+    /** The time at which any member state last changed. */
     long lastChangeNanos;
 
     SwimState(MemberState self, SwimSettings settings, Set<SwimRule> rules, RandomGenerator random, long nowNanos) {
@@ -100,19 +103,21 @@ final class SwimState {
         outputs.add(output);
     }
 
-    /** The outputs since the last call. */
+    /** Returns and clears the pending outputs. */
     List<SwimOutput> drainOutputs() {
         List<SwimOutput> drained = outputs;
         outputs = new ArrayList<>(2);
         return drained;
     }
 
-    /** Members that count: this node and those that are alive or suspect. */
+    /** Returns the number of alive and suspect members, including this node. */
     int clusterSize() {
         return table.reachableCount() + 1;
     }
 
-    /** How often one node sends one update: {@code ceil(lambda * ceil(ln(n + 1)))} (SWIM section 4.1). */
+    /**
+     * Returns how many times this node sends each update: {@code ceil(lambda * ceil(ln(n + 1)))} (SWIM section 4.1).
+     */
     int retransmitLimit() {
         int size = clusterSize();
         if (size != clusterSizeOfCachedLimit) {
@@ -124,9 +129,12 @@ final class SwimState {
     }
 
     /**
-     * The least time of a suspicion. It is the setting, or longer where a refutation needs longer: twice the time in which
-     * gossip reaches all, {@code log n} to the base of one more than the fan-out, and two ticks more. Without that rule it
-     * grows with the decimal logarithm of the cluster's size (Lifeguard section IV.B, alpha).
+     * Returns the minimum suspicion timeout for the current cluster size.
+     *
+     * <p>It is the configured minimum or the time that a refutation needs, whichever is longer. The suspicion must
+     * spread and the refutation must spread back, and each takes {@code log n} gossip rounds, to the base of fanout +
+     * 1, plus two more. If {@link SwimRule#REFUTATION_TIME} is disabled, the timeout instead grows with log10 of the
+     * cluster size (Lifeguard section IV.B, alpha).
      */
     long minSuspicionTimeoutNanos() {
         int size = clusterSize();
@@ -149,7 +157,7 @@ final class SwimState {
                 (2 * rounds * settings.gossip().interval().toNanos()));
     }
 
-    /** How long to wait for a direct ack of {@code target}, before this node's health stretches it. */
+    /** Returns how long to wait for a direct ack from {@code target}, before the local health multiplier is applied. */
     long probeTimeoutNanos(NodeId target) {
         long maxTimeoutNanos = settings.probe().mostTimeout().toNanos();
         if (!isEnabled(SwimRule.ADAPTIVE_TIMEOUT)) {
@@ -163,7 +171,10 @@ final class SwimState {
                 prior, settings.probe().leastTimeout().toNanos(), maxTimeoutNanos);
     }
 
-    /** A message with as much gossip as fits; {@code priorityGossip} goes before all else and is not counted as sent. */
+    /**
+     * Sends a message with as much queued gossip as fits. The updates in {@code priorityGossip} precede it and do not
+     * count as transmissions.
+     */
     void send(NodeId to, SwimMessage message, List<MemberState> priorityGossip) {
         List<MemberState> gossip = new ArrayList<>(priorityGossip);
         MemberState current = table.find(to);
@@ -190,12 +201,15 @@ final class SwimState {
         send(to, message, List.of());
     }
 
-    /** A message with exactly this gossip. */
+    /** Sends a message with only the given updates. */
     void sendWithoutQueuedGossip(NodeId to, SwimMessage message, List<MemberState> gossip) {
         outputs.add(new SwimOutput.Send(to, new Packet(self.node(), self.incarnation(), message, gossip)));
     }
 
-    /** Whether {@code message} has to tell its addressee that it is accused (Lifeguard section IV.C, the buddy system). */
+    /**
+     * Returns whether the packet must inform its recipient that it is suspect or unreachable (for pings, this is the
+     * buddy system of Lifeguard section IV.C).
+     */
     private boolean mustIncludeSuspicion(MemberState current, SwimMessage message) {
         return current.isSuspectOrUnreachable()
                 && (message instanceof SwimMessage.Ping ? isEnabled(SwimRule.BUDDY) : isEnabled(SwimRule.ECHO));
@@ -212,12 +226,11 @@ final class SwimState {
         return new SwimMessage.Ack(sequence, subject, recipientStatus, digest());
     }
 
-    /** The sum over all that this node believes, itself included. */
+    /** Returns the digest of the member table combined with the local node's own state. */
     long digest() {
         return table.digest() + MemberTable.hash(self);
     }
 
-    /** Passes {@code memberState} on by gossip. */
     void queueForGossip(MemberState memberState) {
         if (!isEnabled(SwimRule.KEEP_TRANSMIT_COUNTS)) {
             gossipQueue.resetTransmitCounts();
@@ -237,7 +250,9 @@ final class SwimState {
         }
     }
 
-    /** The run that is held at an address, unless it is gone. */
+    /**
+     * Returns the local node or the member with the given address, whatever its status. Tombstones are not searched.
+     */
     Optional<NodeId> findNodeAt(ContactPoint address) {
         if (MemberTable.isSameAddress(address.anyRun(), self.node())) {
             return Optional.of(self.node());
@@ -254,9 +269,9 @@ final class SwimState {
         return memberState.status() == Status.ALIVE;
     }
 
-    /** What this node has found out about one other at first hand; made when the first probe or answer asks for it. */
+    /** This node's own measurements of one peer, which are not gossiped. Created on first use. */
     static final class Peer {
-        /** After so many probes in a row that only helpers could finish the link counts as down. */
+        /** The link is marked as down after this many consecutive probes that succeeded only through a helper. */
         static final int LINK_DOWN_THRESHOLD = 2;
 
         final RoundTripEstimator roundTrips = new RoundTripEstimator();
@@ -268,9 +283,12 @@ final class SwimState {
         boolean hasRequestedExchange;
     }
 
-    /** How much a node distrusts its own timing: 0 to {@link #MAX_SCORE} (Lifeguard section IV.A, the local health multiplier). */
+    /**
+     * Lifeguard's local health multiplier (section IV.A). The score ranges from 0 (healthy) to {@link #MAX_SCORE}, and
+     * rises when there are signs that this node itself is slow.
+     */
     static final class LocalHealth {
-        /** Lifeguard's S. */
+        /** The saturation limit S of the Lifeguard paper. */
         static final int MAX_SCORE = 8;
 
         private int score;
@@ -287,7 +305,7 @@ final class SwimState {
             score = Math.max(0, score - 1);
         }
 
-        /** A duration stretched by the present health, up to nine times. */
+        /** Multiplies a duration by one plus the score, so by at most nine. */
         long scale(long nanos) {
             return nanos * (1 + score);
         }

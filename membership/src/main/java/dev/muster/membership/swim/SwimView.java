@@ -14,15 +14,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * What SWIM holds, for other threads: written by {@link SwimActor} alone, read by anyone without waiting. Who is where
- * and how it stands is as new as the actor's last step; levels and counters are put in now and then.
+ * Publishes SWIM's state to other threads, which can read it without blocking. {@link SwimActor} writes everything
+ * except the downed markers. Peer states are updated after every input, whereas health and counters are periodic
+ * snapshots.
  */
 public final class SwimView {
     /**
-     * How the run that listens at an address now stands.
+     * The state of the node that currently listens at an address.
      *
-     * @param memberState what is believed of it; its status is not final
-     * @param link whether it is reached without help
+     * @param memberState its member state, whose status is never final
+     * @param link the state of the direct link to it
      */
     record PeerState(MemberState memberState, Link link) {}
 
@@ -32,47 +33,48 @@ public final class SwimView {
     private volatile MembershipHealth health = MembershipHealth.UNKNOWN;
     private volatile SortedMap<String, Long> counts = Collections.emptySortedMap();
 
-    /** How the present run at {@code address} stands; empty when SWIM knows none. */
+    /** Returns the state of the node at {@code address}, or empty if the member table has none. */
     Optional<PeerState> findByAddress(ContactPoint address) {
         return Optional.ofNullable(peerStates.get(address));
     }
 
-    /** {@code node} is being downed and can act no more. */
+    /** Records that {@code node} is being downed and can no longer act. */
     void markDowned(NodeId node) {
         downedNodes.add(node);
     }
 
-    /** Whether {@code node} is being downed. */
     public boolean isDowned(NodeId node) {
         return downedNodes.contains(node);
     }
 
-    /** {@code node} has ended. */
+    /** Removes the downed marker once the cluster has removed {@code node}. */
     void unmarkDowned(NodeId node) {
         downedNodes.remove(node);
     }
 
-    /** Whether this node hears nobody. */
     boolean isIsolated() {
         return isIsolated;
     }
 
-    /** The last levels. */
+    /** Returns the latest health snapshot. */
     MembershipHealth health() {
         return health;
     }
 
-    /** The last counters, by name. */
+    /** Returns the latest counter snapshot, keyed by metric name. */
     SortedMap<String, Long> counts() {
         return counts;
     }
 
-    /** All that is known now, by address. */
+    /** Returns an unmodifiable live view of all peer states. */
     Map<ContactPoint, PeerState> peerStates() {
         return Collections.unmodifiableMap(peerStates);
     }
 
-    /** What is believed of the present run at {@code address}; empty when there is none. */
+    /**
+     * Sets the member state for {@code address}, or removes it if {@code newState} is empty. The link state is kept
+     * unless the uid has changed.
+     */
     public void updateMember(ContactPoint address, Optional<MemberState> newState) {
         PeerState current = peerStates.get(address);
         if (newState.isEmpty()) {
@@ -86,7 +88,7 @@ public final class SwimView {
         }
     }
 
-    /** Follows a changed link. */
+    /** Sets the link state, unless a different node is now at the peer's address. */
     public void updateLink(NodeId peer, Link link) {
         peerStates.computeIfPresent(
                 peer.contactPoint(),
@@ -95,25 +97,24 @@ public final class SwimView {
                         : current);
     }
 
-    /** Follows whether this node hears anyone. */
     public void updateIsolation(Isolation isolation) {
         isIsolated = isolation == Isolation.ISOLATED;
     }
 
-    /** Puts in levels and counters. */
+    /** Replaces the health and counter snapshots. */
     void publish(MembershipHealth newHealth, SortedMap<String, Long> newCounts) {
         health = newHealth;
         counts = newCounts;
     }
 
-    /** SWIM has ended: nothing is known from now on; the counters stay. */
+    /** Clears the view after the SWIM actor has stopped. The counters and downed markers are kept. */
     void clear() {
         peerStates.clear();
         isIsolated = false;
         health = MembershipHealth.UNKNOWN;
     }
 
-    /** The verdict as the API names it; a final status has none. */
+    /** Converts a status to the liveness of the public API, or returns empty for a final status. */
     static Optional<PeerHealth.Liveness> toLiveness(Status status) {
         return switch (status) {
             case ALIVE -> Optional.of(PeerHealth.Liveness.ALIVE);

@@ -1,10 +1,13 @@
 package dev.muster.membership.swim;
 
 /**
- * When the one timer of a machine must be set, and whether it went off in time. The machine says when it wants its next
- * tick; the timer is set anew only when that is earlier than what it is set to. When it goes off later than allowed, this
- * process stalled: then what others sent meanwhile must be heard before the tick judges their silence. A pure rule: time is
- * an argument. Not thread safe.
+ * Decides when the SWIM actor must restart its single timer, and detects when the timer fires late.
+ *
+ * <p>The timer is restarted only if the state machine needs a tick earlier than the one already scheduled. A timer that
+ * fires too late means that this process stalled. The actor must then drain the frames that arrived in the meantime
+ * before it ticks, or it would suspect nodes that did respond.
+ *
+ * <p>This class is pure: time is passed as an argument. Not thread safe.
  */
 final class TickSchedule {
     private final long maxLatenessNanos;
@@ -17,12 +20,15 @@ final class TickSchedule {
         DRAINING
     }
 
-    /** A timer that may be at most {@code maxLatenessNanos} late. */
+    /** Creates a schedule that treats a delay of more than {@code maxLatenessNanos} as a stall. */
     TickSchedule(long maxLatenessNanos) {
         this.maxLatenessNanos = maxLatenessNanos;
     }
 
-    /** Whether the timer must be set, to {@link #delayNanos}, so that the machine has its tick at {@code nextTickNanos}. */
+    /**
+     * Schedules a tick for {@code nextTickNanos}, unless one is already scheduled no later than that or a drain is in
+     * progress. If this returns true, the caller must restart its timer with {@link #delayNanos}.
+     */
     boolean rescheduleIfEarlier(long nextTickNanos, long nowNanos) {
         long due = nextTickNanos - nowNanos > 0 ? nextTickNanos : nowNanos;
         if (state == State.DRAINING || (state == State.SET && due - dueNanos >= 0)) {
@@ -33,19 +39,22 @@ final class TickSchedule {
         return true;
     }
 
-    /** How long until the timer must go off, at least 0. */
+    /** Returns the time until the scheduled tick, or 0 if it is overdue. */
     long delayNanos(long nowNanos) {
         return Math.max(0, dueNanos - nowNanos);
     }
 
-    /** The timer went off: whether in time, so that the tick may come. If not, it comes when the mail has been read. */
+    /**
+     * Records that the timer fired and returns whether it was on time. If it was not, the caller must drain its mailbox
+     * and call {@link #onDrained} before it ticks.
+     */
     boolean recordFiredAndCheckOnTime(long nowNanos) {
         boolean isOnTime = nowNanos - dueNanos <= maxLatenessNanos;
         state = isOnTime ? State.UNSET : State.DRAINING;
         return isOnTime;
     }
 
-    /** The mail has been read, and the tick comes now. */
+    /** Records that the mailbox has been drained after a late timer. */
     void onDrained() {
         state = State.UNSET;
     }

@@ -2,7 +2,10 @@ package dev.muster.membership.wire;
 
 import java.nio.charset.StandardCharsets;
 
-/** Frames that begin with the name of a cluster, so that nodes of another one are told apart by it. Immutable. */
+/**
+ * Creates and opens frames that start with the cluster name, so that frames from other clusters can be rejected.
+ * Immutable.
+ */
 @Pure
 public final class ClusterFrames {
     private static final int MAX_VERSION = 255;
@@ -11,9 +14,9 @@ public final class ClusterFrames {
     private final String clusterName;
 
     /**
-     * Frames for the nodes of one cluster.
+     * Creates an instance for one cluster.
      *
-     * @param clusterName 1 to 255 bytes of UTF-8: nodes of another name do not hear these
+     * @param clusterName the cluster name, 1 to 255 bytes in UTF-8
      */
     public ClusterFrames(String clusterName) {
         int length = clusterName.getBytes(StandardCharsets.UTF_8).length;
@@ -23,12 +26,12 @@ public final class ClusterFrames {
         this.clusterName = clusterName;
     }
 
-    /** Starts a frame of {@code version}, 1 to 255. */
+    /** Returns a writer for a frame of {@code version} (1 to 255), with the cluster name already written. */
     public FrameWriter newWriter(int version) {
         return new FrameWriter(version).writeString(clusterName);
     }
 
-    /** Whether {@code bytes} begin as those of a node of this cluster; says nothing about the rest. */
+    /** Returns whether the frame starts with this cluster's name. The rest of the frame is not validated. */
     public boolean isFromSameCluster(byte[] bytes) {
         try {
             return new FrameReader(bytes, MAX_VERSION)
@@ -40,9 +43,9 @@ public final class ClusterFrames {
     }
 
     /**
-     * Opens a frame behind the name.
+     * Returns a reader that is positioned after the cluster name.
      *
-     * @throws MalformedFrameException if it is none, or of another cluster
+     * @throws MalformedFrameException if the header is invalid or names another cluster
      */
     public FrameReader newReader(byte[] bytes) {
         FrameReader frame = new FrameReader(bytes, MAX_VERSION);

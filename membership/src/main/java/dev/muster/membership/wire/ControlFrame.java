@@ -6,14 +6,15 @@ import org.apache.pekko.remote.PriorityMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One frame between system actors of two nodes, or what is left of one that was refused when it arrived.
+ * An internal message that carries one frame between the system actors of two nodes. It can also be a placeholder for a
+ * frame that was rejected on arrival. The class is public only because Pekko's serialization bindings name it.
  *
- * <p>This is the one class that implements Pekko's internal {@link PriorityMessage}: inside an actor selection it takes
- * Artery's control stream, past all that users have queued. The type is not public API of Pekko; a test shows that a
- * saturated ordinary stream does not hold these frames up, so a release of Pekko that changes this does not go unnoticed.
+ * <p>This is the only class that implements Pekko's internal {@link PriorityMessage}. When it is sent through an actor
+ * selection, it travels on Artery's control stream and bypasses queued user messages. Because that interface is not
+ * public API of Pekko, a test checks that a saturated ordinary stream does not delay these frames.
  */
 public final class ControlFrame implements PriorityMessage, DeadLetterSuppression {
-    /** The longest frame that is sent or taken in. Artery itself takes 256 KiB by default. */
+    /** The maximum size of a frame that is sent or accepted. Artery's own default limit is 256 KiB. */
     public static final int MAX_BYTES = 64 * 1024;
 
     private final byte[] bytes;
@@ -25,9 +26,9 @@ public final class ControlFrame implements PriorityMessage, DeadLetterSuppressio
     }
 
     /**
-     * A frame of 1 to {@link #MAX_BYTES} bytes. They are not copied: they belong to the frame from now on.
+     * Wraps an array without copying it. The caller must not modify the array afterward.
      *
-     * @throws IllegalArgumentException if there are none, or too many
+     * @throws IllegalArgumentException if it is empty or longer than {@link #MAX_BYTES}
      */
     public static ControlFrame of(byte[] bytes) {
         if (bytes.length < 1 || bytes.length > MAX_BYTES) {
@@ -36,22 +37,25 @@ public final class ControlFrame implements PriorityMessage, DeadLetterSuppressio
         return new ControlFrame(bytes, null);
     }
 
-    /** Stands for a frame that was dropped as it arrived, so that the receiver can count it. Never sent. */
+    /**
+     * Returns a placeholder for a frame that was dropped on arrival, so that the receiver can count it. A placeholder
+     * is never sent.
+     */
     static ControlFrame dropped(FrameDropReason dropReason) {
         return new ControlFrame(new byte[0], dropReason);
     }
 
-    /** What was sent; must not be changed. Empty when the frame was dropped. */
+    /** Returns the content, which must not be modified. It is empty for a dropped frame. */
     public byte[] bytes() {
         return bytes;
     }
 
-    /** Why it was dropped as it arrived; empty for a frame that is whole. */
+    /** Returns why the frame was dropped on arrival, or empty if it is intact. */
     public Optional<FrameDropReason> dropReason() {
         return Optional.ofNullable(dropReason);
     }
 
-    /** Names the length only: contents are never logged. */
+    /** Omits the content, which must never be logged. */
     @Override
     public String toString() {
         return dropReason == null ? "ControlFrame[" + bytes.length + " bytes]" : "ControlFrame[" + dropReason + "]";

@@ -3,8 +3,11 @@ package dev.muster.membership.wire;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /**
- * Puts {@link ControlFrame}s on the wire as they are: a frame brings its own version. What cannot be a frame becomes one
- * that says why it was dropped, so it neither ends a connection nor goes unnoticed.
+ * The Pekko serializer for {@link ControlFrame}, registered in this module's {@code reference.conf}. It passes the
+ * bytes through unchanged, because each frame contains its own format version.
+ *
+ * <p>Input that is empty, oversized or has an unknown manifest does not cause an exception. It is deserialized to a
+ * placeholder with the drop reason, so the connection stays open and the receiver can count the drop.
  */
 public final class ControlFrameSerializer extends SerializerWithStringManifest {
     static final int IDENTIFIER = 1_772_001;

@@ -15,11 +15,12 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Carries frames between the system actors of one name on different nodes, over Artery's control stream. Frames may be
- * lost, doubled or late; the receiver must know from the bytes alone what to do.
+ * Sends frames between system actors with the same name on different nodes, over Artery's control stream. Frames can be
+ * lost, duplicated or delayed, so each must be self-contained.
  *
- * <p>Only the address of the receiver counts, not its uid: a frame for an earlier run reaches the present one. Frames for
- * a system without such an actor vanish. What cannot be sent or read is counted by reason and dropped. Thread safe.
+ * <p>Frames are routed by address and not by uid, so a frame for a node that has restarted reaches the new process. It
+ * is silently discarded if the target system has no such actor. Frames that cannot be sent or decoded are dropped and
+ * counted by reason. Thread safe.
  */
 public final class ControlTransport {
     private final ExtendedActorSystem system;
@@ -27,12 +28,15 @@ public final class ControlTransport {
     private final List<String> path;
     private final FrameCounters counters;
 
-    /** Sends from {@code system} to the actors at {@code /system/<actorName>} of others, and counts what those send here. */
+    /** Creates a transport that sends to {@code /system/<actorName>} on other nodes. */
     public ControlTransport(ExtendedActorSystem system, String actorName) {
         this(system, actorName, List.of("system", actorName));
     }
 
-    /** The same for actors that are elsewhere, at {@code path}, and whose frames are counted under {@code name}. */
+    /**
+     * Creates a transport that sends to the actor at {@code path} on other nodes. {@code name} identifies it in log
+     * messages.
+     */
     public ControlTransport(ExtendedActorSystem system, String name, List<String> path) {
         this.system = system;
         this.selfAddress = system.provider().getDefaultAddress();
@@ -40,7 +44,9 @@ public final class ControlTransport {
         this.counters = new FrameCounters(name);
     }
 
-    /** Sends {@code frame}, not to be changed afterwards, to the actor of the same name on {@code to}. Never waits. */
+    /**
+     * Sends a frame to the peer actor on {@code to} without blocking. The caller must not modify the array afterward.
+     */
     public void send(NodeId to, byte[] frame) {
         if (frame.length < 1 || frame.length > ControlFrame.MAX_BYTES) {
             recordDrop(FrameDropReason.UNSENDABLE, frame.length + " bytes to " + to);
@@ -51,16 +57,17 @@ public final class ControlTransport {
         system.actorSelection(receiver).tell(ControlFrame.of(frame), ActorRef.noSender());
     }
 
-    /** Where Pekko knows {@code node}. */
+    /** Returns the Pekko address of {@code node}. */
     public Address addressOf(NodeId node) {
         return new Address(selfAddress.protocol(), selfAddress.system(), node.host(), node.port());
     }
 
     /**
-     * Reads what arrived; empty when it was dropped, and then it is counted.
+     * Decodes a received frame. If it is invalid or from another cluster, counts it as dropped and returns empty. The
+     * two functions may throw only {@link MalformedFrameException}.
      *
-     * @param isFromSameCluster whether the frame is of this node's cluster
-     * @param decode either may throw {@link MalformedFrameException}, and nothing else
+     * @param isFromSameCluster tests whether the bytes belong to this node's cluster
+     * @param decode decodes the bytes
      */
     public <P> Optional<P> decodeOrDrop(
             ControlFrame frame, Predicate<byte[]> isFromSameCluster, Function<byte[], P> decode) {
@@ -81,14 +88,17 @@ public final class ControlTransport {
         }
     }
 
-    /** How many frames were sent, received, and dropped for each reason; by name, see {@code SwimMetrics}. */
+    /**
+     * Returns the numbers of frames sent, received and dropped for each reason, keyed by the names that
+     * {@code SwimMetrics} documents.
+     */
     public SortedMap<String, Long> counters() {
         return counters.snapshot();
     }
 
     /**
-     * {@code behavior} as the actor that others send frames to. It is told the commands that this process sends it, and
-     * {@code wrapFrame} of each frame; anything else that reaches it from outside is unhandled.
+     * Adapts {@code behavior} so that it can be the target of a transport. It receives its own commands unchanged, and
+     * each {@link ControlFrame} converted by {@code wrapFrame}. All other messages are unhandled.
      */
     public static <C> Behavior<Object> acceptingFrames(
             Class<C> commandClass, Behavior<C> behavior, Function<ControlFrame, C> wrapFrame) {

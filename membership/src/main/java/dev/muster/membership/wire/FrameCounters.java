@@ -10,7 +10,10 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 
-/** Counts the frames of one system actor, and tells of dropped ones at most once a minute for each reason. Thread safe. */
+/**
+ * Counts the frames that one system actor sends, receives and drops. Drops are logged at most once per minute for each
+ * reason. Thread safe.
+ */
 final class FrameCounters {
     private static final Logger LOG = OneLineLogger.of(FrameCounters.class);
     private static final long LOG_INTERVAL_NANOS = 60_000_000_000L;
@@ -20,7 +23,7 @@ final class FrameCounters {
     private final AtomicLong received = new AtomicLong();
     private final Map<FrameDropReason, DropCounter> dropped = new EnumMap<>(FrameDropReason.class);
 
-    /** Counts from 0 for the actor at {@code /system/<actorName>}. */
+    /** Creates counters that use {@code actorName} in log messages. */
     FrameCounters(String actorName) {
         this.actorName = actorName;
         for (FrameDropReason reason : FrameDropReason.values()) {
@@ -36,7 +39,10 @@ final class FrameCounters {
         received.incrementAndGet();
     }
 
-    /** {@code detail} says what is known of the frame; never its contents. Returns whether it was told. */
+    /**
+     * Counts a dropped frame and returns whether it was also logged. {@code detail} must never include the frame's
+     * content.
+     */
     boolean recordDropped(FrameDropReason reason, String detail, long nowNanos) {
         DropCounter counter = dropCounter(reason);
         long count = counter.count.incrementAndGet();
@@ -59,7 +65,10 @@ final class FrameCounters {
         return dropCounter(reason).count.get();
     }
 
-    /** By name: {@code frames-sent}, {@code frames-received}, and {@code frames-dropped-<reason>}. */
+    /**
+     * Returns the counts under the names {@code frames-sent}, {@code frames-received} and
+     * {@code frames-dropped-<reason>}.
+     */
     SortedMap<String, Long> snapshot() {
         SortedMap<String, Long> counts = new TreeMap<>();
         counts.put("frames-sent", sent.get());

@@ -2,17 +2,17 @@ package dev.muster.membership.wire;
 
 import org.slf4j.event.Level;
 
-/** Why a frame was dropped. */
+/** The reason why a frame was dropped. The constant names are published in metric names. */
 public enum FrameDropReason {
-    /** It arrived longer than {@link ControlFrame#MAX_BYTES}. */
+    /** The received frame was longer than {@link ControlFrame#MAX_BYTES}. */
     OVERSIZED(Level.WARN),
-    /** It is of a kind that only a later version knows. */
+    /** The frame had an unknown serializer manifest, presumably from a newer version. */
     UNKNOWN_KIND(Level.DEBUG),
-    /** Its bytes are no message of ours. */
+    /** The frame could not be decoded. */
     MALFORMED(Level.WARN),
-    /** It belongs to a cluster of another name. */
+    /** The frame came from a cluster with a different name. */
     OTHER_CLUSTER(Level.WARN),
-    /** This node made it longer than {@link ControlFrame#MAX_BYTES}, so it was not sent. */
+    /** The outgoing frame was empty or longer than {@link ControlFrame#MAX_BYTES}, so it was not sent. */
     UNSENDABLE(Level.WARN);
 
     private final Level logLevel;
@@ -21,7 +21,7 @@ public enum FrameDropReason {
         this.logLevel = logLevel;
     }
 
-    /** How loudly it is told, at most once a minute. */
+    /** Returns the level at which drops for this reason are logged. */
     Level logLevel() {
         return logLevel;
     }

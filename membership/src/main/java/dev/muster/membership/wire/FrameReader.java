@@ -10,9 +10,11 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Reads what {@link FrameWriter} wrote, from bytes that anyone may have sent. Every length and count is checked
- * against a bound of the caller's and against what is left of the frame before memory is allocated for it. Each
- * method throws {@link MalformedFrameException} when the bytes do not fit. Not thread safe.
+ * Reads the fields that a {@link FrameWriter} wrote, treating the bytes as untrusted.
+ *
+ * <p>Before memory is allocated, every length and count is checked against a limit from the caller and against the
+ * remaining size of the frame. All read methods throw {@link MalformedFrameException} for invalid input. Not thread
+ * safe.
  */
 @Pure
 public final class FrameReader {
@@ -24,7 +26,7 @@ public final class FrameReader {
     private final int version;
     private int position;
 
-    /** Opens {@code frame}, whose version must be between 1 and {@code maxVersion}. Does not copy it. */
+    /** Opens a frame without copying it, and reads its version, which must be between 1 and {@code maxVersion}. */
     public FrameReader(byte[] frame, int maxVersion) {
         this.frame = frame;
         this.version = readByte();
@@ -33,12 +35,12 @@ public final class FrameReader {
         }
     }
 
-    /** The version of the frame. */
+    /** Returns the format version of the frame. */
     public int version() {
         return version;
     }
 
-    /** A number of up to 64 bits. */
+    /** Reads an unsigned variable-length integer of up to 64 bits. */
     public long readVarint() {
         long value = 0;
         for (int shift = 0; shift <= MAX_VARINT_SHIFT; shift += 7) {
@@ -54,7 +56,7 @@ public final class FrameReader {
         throw new MalformedFrameException("number is longer than 10 bytes");
     }
 
-    /** A number from 0 to {@code max}. */
+    /** Reads a variable-length integer and checks that it is between 0 and {@code max}. */
     public long readVarintAtMost(long max) {
         long value = readVarint();
         if (value < 0 || value > max) {
@@ -64,13 +66,13 @@ public final class FrameReader {
         return value;
     }
 
-    /** A signed number. */
+    /** Reads a signed, zigzag-encoded integer. */
     public long readZigzag() {
         long value = readVarint();
         return (value >>> 1) ^ -(value & 1);
     }
 
-    /** Eight bytes, big endian. */
+    /** Reads eight bytes as a big-endian integer. */
     public long readFixed64() {
         requireRemaining(Long.BYTES);
         long value = 0;
@@ -81,8 +83,10 @@ public final class FrameReader {
     }
 
     /**
-     * How many elements follow, at most {@code maxCount}, where each takes at least {@code minBytesPerEntry} bytes (1 or more):
-     * a count that the rest of the frame cannot hold is refused before a collection is sized by it.
+     * Reads the number of entries that follow. A count above {@code maxCount}, or one that the rest of the frame is too
+     * short for, is rejected, so the result is safe for sizing a collection.
+     *
+     * @param minBytesPerEntry the minimum encoded size of an entry, 1 or more
      */
     public int readCount(int maxCount, int minBytesPerEntry) {
         if (minBytesPerEntry < 1) {
@@ -96,7 +100,7 @@ public final class FrameReader {
         return count;
     }
 
-    /** A {@link #readCount}, and so many entries. */
+    /** Reads a count, validated as by {@link #readCount}, followed by that many entries. */
     public <E> List<E> readList(int maxCount, int minBytesPerEntry, Function<FrameReader, E> entryReader) {
         int count = readCount(maxCount, minBytesPerEntry);
         List<E> entries = new ArrayList<>(count);
@@ -106,7 +110,7 @@ public final class FrameReader {
         return entries;
     }
 
-    /** One of {@code choices}, by its place among them from 1. */
+    /** Reads a 1-based index and returns that element of {@code choices}. */
     public <E> E readOneOf(List<E> choices) {
         int code = (int) readVarintAtMost(choices.size());
         if (code == 0) {
@@ -115,7 +119,7 @@ public final class FrameReader {
         return choices.get(code - 1);
     }
 
-    /** Bytes, at most {@code maxBytes} of them. */
+    /** Reads a length-prefixed byte array of at most {@code maxBytes} bytes. */
     public byte[] readBytes(int maxBytes) {
         int length = (int) readVarintAtMost(maxBytes);
         requireRemaining(length);
@@ -123,7 +127,7 @@ public final class FrameReader {
         return Arrays.copyOfRange(frame, position - length, position);
     }
 
-    /** Text of at most {@code maxBytes} bytes of valid UTF-8. */
+    /** Reads a length-prefixed string of at most {@code maxBytes} bytes, which must be valid UTF-8. */
     public String readString(int maxBytes) {
         int length = (int) readVarintAtMost(maxBytes);
         requireRemaining(length);
@@ -144,8 +148,8 @@ public final class FrameReader {
     }
 
     /**
-     * Opens a part of known length, of at most {@code maxBytes} bytes, and returns its end for {@link #endSection}: what a
-     * newer writer appended to the part is skipped there.
+     * Reads the length prefix of a section and returns the section's end offset. Pass the offset to
+     * {@link #endSection}, which skips any fields that a newer writer appended.
      */
     public int beginSection(int maxBytes) {
         int length = (int) readVarintAtMost(maxBytes);
@@ -153,12 +157,12 @@ public final class FrameReader {
         return position + length;
     }
 
-    /** Whether a part has more fields than those that were read. */
+    /** Returns whether the section that ends at the given offset has unread fields. */
     public boolean hasMoreInSection(int sectionEnd) {
         return position < sectionEnd;
     }
 
-    /** Moves to the end of a part, which the fields that were read must not have passed. */
+    /** Skips to the end of a section, after checking that the fields read so far did not overrun it. */
     public void endSection(int sectionEnd) {
         if (position > sectionEnd) {
             throw new MalformedFrameException("a section is " + (position - sectionEnd) + " bytes too short");
@@ -166,7 +170,7 @@ public final class FrameReader {
         position = sectionEnd;
     }
 
-    /** A node, whose host takes at most 255 bytes. */
+    /** Reads a node id: a host of at most 255 bytes, a port and a uid. */
     public NodeId readNode() {
         String host = readString(MAX_HOST_BYTES);
         int port = (int) readVarintAtMost(MAX_PORT);
@@ -176,12 +180,12 @@ public final class FrameReader {
         return new NodeId(host, port, readFixed64());
     }
 
-    /** How many bytes are left. */
+    /** Returns the number of unread bytes. */
     public int remaining() {
         return frame.length - position;
     }
 
-    /** Checks that nothing is left: for frames whose format leaves no room for later fields. */
+    /** Checks that the whole frame has been read. Use this only for formats that do not allow appended fields. */
     public void expectEnd() {
         if (remaining() > 0) {
             throw new MalformedFrameException(remaining() + " bytes too many");

@@ -5,8 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Writes one frame: a version byte, then fields in the order both sides agree on. Integers are variable-length
- * (LEB128, as in Protocol Buffers), strings UTF-8 with their length in front. Not thread safe.
+ * Builds a frame: a version byte followed by untagged fields, which {@link FrameReader} must read in the same order.
+ * Integers are variable-length (LEB128, as in Protocol Buffers), and strings are length-prefixed UTF-8. Not thread
+ * safe.
  */
 @Pure
 public final class FrameWriter {
@@ -16,7 +17,7 @@ public final class FrameWriter {
     private byte[] buffer = new byte[INITIAL_CAPACITY];
     private int size;
 
-    /** Starts a frame of {@code version}, 1 to 255. */
+    /** Starts a frame with the given format version, from 1 to 255. */
     public FrameWriter(int version) {
         if (version < 1 || version > MAX_VERSION) {
             throw new IllegalArgumentException("version must be between 1 and 255, was " + version);
@@ -24,7 +25,10 @@ public final class FrameWriter {
         writeByte(version);
     }
 
-    /** An unsigned number: 1 byte below 128, at most 10. Negative numbers are written as unsigned 64 bits. */
+    /**
+     * Writes an unsigned integer, using 1 byte for values below 128 and at most 10 bytes. A negative value is written
+     * as an unsigned 64-bit number.
+     */
     public FrameWriter writeVarint(long value) {
         long rest = value;
         while ((rest & ~0x7FL) != 0) {
@@ -35,12 +39,12 @@ public final class FrameWriter {
         return this;
     }
 
-    /** A signed number, short when it is near zero. */
+    /** Writes a signed integer in zigzag encoding, which is short for values near zero. */
     public FrameWriter writeZigzag(long value) {
         return writeVarint((value << 1) ^ (value >> 63));
     }
 
-    /** Eight bytes, big endian: for numbers that use all their bits, such as uids and hashes. */
+    /** Writes eight bytes in big-endian order. Use this for values that use all 64 bits, such as uids and hashes. */
     public FrameWriter writeFixed64(long value) {
         for (int shift = 56; shift >= 0; shift -= 8) {
             writeByte((int) (value >>> shift));
@@ -48,7 +52,7 @@ public final class FrameWriter {
         return this;
     }
 
-    /** Length and content. */
+    /** Writes the length of the array, followed by its content. */
     public FrameWriter writeBytes(byte[] value) {
         writeVarint(value.length);
         ensureCapacity(value.length);
@@ -57,22 +61,22 @@ public final class FrameWriter {
         return this;
     }
 
-    /** Length in bytes and UTF-8. */
+    /** Writes the length in bytes, followed by the UTF-8 encoding. */
     public FrameWriter writeString(String value) {
         return writeBytes(value.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** A node: host, port, uid. */
+    /** Writes the host, port and uid of a node. */
     public FrameWriter writeNode(NodeId node) {
         return writeString(node.host()).writeVarint(node.port()).writeFixed64(node.uid());
     }
 
-    /** How many bytes have been written. */
+    /** Returns the number of bytes written so far. */
     public int size() {
         return size;
     }
 
-    /** The frame so far, copied. */
+    /** Returns a copy of the bytes written so far. */
     public byte[] toBytes() {
         return Arrays.copyOf(buffer, size);
     }

@@ -1,10 +1,13 @@
 package dev.muster.membership.wire;
 
-/** Bytes that are no frame of ours. Serializers catch it, count it and drop the frame; it never reaches a core. */
+/**
+ * Thrown when received bytes are not a valid frame. The transport or serializer catches it, counts it and drops the
+ * frame, so it never reaches a state machine.
+ */
 public final class MalformedFrameException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Says what was wrong, with the number that was wrong. */
+    /** Creates an exception. The message should name the violated constraint and the offending value. */
     public MalformedFrameException(String message) {
         super(message);
     }

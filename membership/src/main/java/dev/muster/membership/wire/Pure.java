@@ -6,8 +6,9 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a state machine or a rule: time and chance are its arguments, and what it wants done is its result. It has no thread, socket, clock or
- * logger, and neither have the classes of its package that it uses. The build checks that.
+ * Marks a class as free of side effects outside its own state. It takes time and randomness as arguments and returns
+ * the actions to perform as data. Neither it nor the classes that it uses from its own package may use threads,
+ * sockets, clocks or loggers. An architecture test enforces this.
  */
 @Retention(RetentionPolicy.CLASS)
 @Target(ElementType.TYPE)

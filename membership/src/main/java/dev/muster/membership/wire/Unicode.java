@@ -19,7 +19,7 @@ public final class Unicode {
     /**
      * Returns the text if it survives a round trip through UTF-8. Use this for identifiers and data.
      *
-     * @param description names the text in the error, as in "an entity id"
+     * @param description names the text in the error message, as in "an entity id"
      * @throws IllegalArgumentException if the text contains an unpaired surrogate
      */
     public static String requireWellFormed(String description, String text) {
@@ -33,7 +33,7 @@ public final class Unicode {
 
     /**
      * Returns at most {@code maxLength} chars of the text, cut between code points, with unpaired surrogates replaced
-     * by U+FFFD. Use this for explanations, which are better approximated than refused.
+     * by U+FFFD. Use this for descriptive text such as error messages, which should be repaired rather than rejected.
      */
     public static String truncate(String text, int maxLength) {
         int end = Math.min(text.length(), maxLength);

@@ -1,4 +1,7 @@
-/** Bounded, versioned binary frames, shared by every module that speaks to another node. */
+/**
+ * Versioned binary frames with bounded sizes, and their transport over Artery's control stream. Every module that
+ * communicates with other nodes uses this package.
+ */
 @NullMarked
 package dev.muster.membership.wire;
 

@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The folder of packed classes and archives: what was used last is kept, not what was made last, because a library's folder may
- * never change while a test's changes each time. The use is the time of an empty file beside it, since a JVM compares the
- * times of jars themselves with those in an archive.
+ * The cache directory for packed jars and class data sharing archives. It evicts by last use and not by creation time,
+ * because a library's classes may never change while a test's classes change on every build. The last use is recorded
+ * as the modification time of an empty marker file, because the JVM compares the times of the jars themselves with
+ * those in an archive.
  *
- * <p>Whoever uses this holds the folder's lock.
+ * <p>Callers must hold the directory's file lock.
  */
 public record CacheDirectory(Path path) {
     private static final String USAGE_MARKER_SUFFIX = ".used";
 
-    /** These are used now. */
     public void markUsed(List<Path> files) throws IOException {
         for (Path file : files) {
             Path marker = usageMarkerOf(file);
@@ -29,7 +29,7 @@ public record CacheDirectory(Path path) {
         }
     }
 
-    /** Deletes the files of that ending, but for those {@code keepCount} that were used last. */
+    /** Deletes the files with the given suffix, except for the {@code keepCount} most recently used. */
     public void evictLeastRecentlyUsed(String suffix, int keepCount) throws IOException {
         List<Path> files = listFilesWithSuffix(suffix).stream()
                 .sorted(Comparator.comparing(CacheDirectory::lastUsedMillis).reversed())
@@ -40,7 +40,7 @@ public record CacheDirectory(Path path) {
         }
     }
 
-    /** Deletes what builds left that were killed. */
+    /** Deletes partial files left by builds that were killed. */
     public void deleteUnfinished() throws IOException {
         for (Path unfinished : listFilesWithSuffix(".unfinished")) {
             Files.deleteIfExists(unfinished);

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
-/** Looks for classes in one entry of a class path, by names such as {@code java/lang/Object.class}. */
+/** Looks up classes in class path entries by resource name, such as {@code java/lang/Object.class}. */
 public final class ClassFiles {
     private static final String SUFFIX = ".class";
 
@@ -20,7 +20,6 @@ public final class ClassFiles {
         return type.getName().replace('.', '/') + SUFFIX;
     }
 
-    /** The names of all classes in a jar. */
     static Set<String> listClasses(Path jar) throws IOException {
         try (ZipFile zip = new ZipFile(jar.toFile())) {
             return zip.stream()
@@ -30,7 +29,7 @@ public final class ClassFiles {
         }
     }
 
-    /** Whether one of these jars and folders has one of these classes. */
+    /** Returns whether any of the jars or directories contains any of the named classes. */
     public static boolean containsAny(Collection<Path> entries, Collection<String> names) throws IOException {
         for (Path entry : entries) {
             if (containsAny(entry, names)) {
@@ -40,7 +39,7 @@ public final class ClassFiles {
         return false;
     }
 
-    /** Whether a jar or folder has one of these; what does not exist has none. */
+    /** Returns whether the jar or directory contains any of the named classes. A missing entry contains none. */
     static boolean containsAny(Path entry, Collection<String> names) throws IOException {
         File file = entry.toFile();
         if (!file.isFile()) {

@@ -12,13 +12,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The class path of a test, in two parts that keep their order.
+ * A test's class path, split into jars and directories. Each part keeps its original order.
  *
- * @param jars its jars
- * @param directories its folders, or the jars they were packed into
+ * @param jars the jars
+ * @param directories the directories, or the jars into which they were packed
  */
 public record ClassPath(List<Path> jars, List<Path> directories) {
-    /** What this JVM runs with; entries that do not exist are left out. */
+    /** Returns the class path of this JVM, without entries that do not exist. */
     public static ClassPath ofThisJvm() {
         List<Path> entries = Arrays.stream(rawClassPath().split(File.pathSeparator))
                 .filter(entry -> !entry.isEmpty())
@@ -31,12 +31,15 @@ public record ClassPath(List<Path> jars, List<Path> directories) {
                 entries.stream().filter(Files::isDirectory).toList());
     }
 
-    /** Surefire may start this JVM from a jar that holds only a manifest; it then keeps the real path in a property. */
+    /**
+     * Returns the class path string. Surefire may start the JVM from a manifest-only jar, and then stores the real
+     * class path in a property.
+     */
     public static String rawClassPath() {
         return System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
     }
 
-    /** This path with each folder packed into a jar. */
+    /** Returns this class path with each directory packed into a jar in {@code cache}. */
     public ClassPath packDirectories(Path cache) throws IOException {
         List<Path> packed = new ArrayList<>();
         for (Path directory : directories) {
@@ -45,7 +48,6 @@ public record ClassPath(List<Path> jars, List<Path> directories) {
         return new ClassPath(jars, packed);
     }
 
-    /** Whether {@code type} comes from a folder of this path. */
     public boolean isLoadedFromDirectory(Class<?> type) {
         CodeSource source = type.getProtectionDomain().getCodeSource();
         try {
@@ -57,7 +59,7 @@ public record ClassPath(List<Path> jars, List<Path> directories) {
         }
     }
 
-    /** Class loaders know folders by their real names, and a class path may have others. */
+    /** Compares real paths, because class loaders resolve symbolic links and class path entries may contain them. */
     private boolean containsDirectory(Path realPath) throws IOException {
         for (Path directory : directories) {
             if (directory.toRealPath().equals(realPath)) {
@@ -67,12 +69,11 @@ public record ClassPath(List<Path> jars, List<Path> directories) {
         return false;
     }
 
-    /** The jars alone. */
     public ClassPath withoutDirectories() {
         return new ClassPath(jars, List.of());
     }
 
-    /** The order: jars, then folders. */
+    /** Returns the jars followed by the directories. */
     public List<Path> entries() {
         return Stream.concat(jars.stream(), directories.stream()).toList();
     }

@@ -10,29 +10,28 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Classes and resources that a forked JVM finds before those of the test's class path.
+ * Classes and resources that a forked JVM loads in preference to those on the test's class path.
  *
- * @param jars where they are, in the order of the search
- * @param replaced classes of the test's class path whose jar or folder the JVM does without
+ * @param jars the jars that contain them, in search order
+ * @param replaced classes whose jar or directory is removed from the test's class path
  */
 public record ClassPathOverlay(List<Path> jars, List<Class<?>> replaced) {
-    /** Changes nothing. */
+    /** The overlay that leaves the class path unchanged. */
     public static final ClassPathOverlay NONE = new ClassPathOverlay(List.of(), List.of());
 
     private static final List<String> KIT_MARKER_CLASS = List.of(ClassFiles.resourceNameOf(ClassPathOverlay.class));
 
-    /** Copies the lists. */
     public ClassPathOverlay {
         jars = List.copyOf(jars);
         replaced = List.copyOf(replaced);
     }
 
     /**
-     * What lies at {@code paths}. Each is a jar, a folder of jars, a folder of classes, or a folder of Java sources, which
-     * are compiled, all such folders together and against the test's class path.
+     * Builds an overlay from paths, each of which is a jar, a directory of jars, a directory of classes, or a directory
+     * of Java sources. All sources are compiled together against the test's class path.
      *
-     * @param cache the folder for what is made from them
-     * @throws IllegalArgumentException if the sources do not compile; the message has the compiler's
+     * @param cache the directory for the generated jars
+     * @throws IllegalArgumentException if the sources do not compile; the message includes the compiler's output
      */
     public static ClassPathOverlay of(List<Path> paths, Path cache) throws IOException {
         Files.createDirectories(cache);
@@ -69,12 +68,12 @@ public record ClassPathOverlay(List<Path> jars, List<Class<?>> replaced) {
         return directory.equals(file.getParent()) && file.toString().endsWith(".jar");
     }
 
-    /** This, in the place of all that the test's class path has beside these classes. */
+    /** Returns a copy that replaces the class path entries that contain any of {@code types}. */
     public ClassPathOverlay replacing(List<Class<?>> types) {
         return new ClassPathOverlay(jars, types);
     }
 
-    /** What is left of these entries of the test's class path. The kit's own stay in any case. */
+    /** Returns the class path entries that this overlay does not replace. The kit's own entry is always kept. */
     public List<Path> removeReplaced(List<Path> entries) throws IOException {
         List<String> names = replaced.stream().map(ClassFiles::resourceNameOf).toList();
         List<Path> remaining = new ArrayList<>();
@@ -96,7 +95,6 @@ public record ClassPathOverlay(List<Path> jars, List<Class<?>> replaced) {
         return names;
     }
 
-    /** Whether it holds a class of that name. */
     public boolean containsClass(Class<?> type) throws IOException {
         return ClassFiles.containsAny(jars, List.of(ClassFiles.resourceNameOf(type)));
     }

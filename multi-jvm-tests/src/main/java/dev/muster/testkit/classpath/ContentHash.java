@@ -5,7 +5,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Names for content: 16 hexadecimal digits of its SHA-256. */
+/** Computes cache keys: the first 16 hexadecimal digits of a SHA-256 hash. */
 public final class ContentHash {
     private static final int PREFIX_BYTES = 8;
 

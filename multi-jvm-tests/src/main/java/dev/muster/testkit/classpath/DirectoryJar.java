@@ -14,13 +14,19 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
-/** A folder of classes and resources as a jar that is named by its content, so that equal folders share one. */
+/**
+ * Packs a directory of classes and resources into a jar. The jar is named after a hash of its content, so identical
+ * directories share one.
+ */
 public final class DirectoryJar {
     private static final LocalDateTime FIXED_ENTRY_TIME = LocalDateTime.of(1980, 1, 1, 0, 0);
 
     private DirectoryJar() {}
 
-    /** The jar of {@code directory}, made in {@code cache} unless it is there; empty if the folder holds no file. */
+    /**
+     * Returns the jar for {@code directory}, creating it in {@code cache} if necessary. The result is empty if the
+     * directory contains no files.
+     */
     public static Optional<Path> getOrCreate(Path directory, Path cache) throws IOException {
         List<Path> files = listContents(directory);
         if (files.stream().noneMatch(Files::isRegularFile)) {
@@ -35,14 +41,14 @@ public final class DirectoryJar {
         return Optional.of(jar);
     }
 
-    /** Its folders, too: there is code that looks for them as resources. */
+    /** Includes subdirectories, because some code looks them up as resources. */
     private static List<Path> listContents(Path directory) throws IOException {
         try (Stream<Path> walk = Files.walk(directory)) {
             return walk.filter(path -> !path.equals(directory)).sorted().toList();
         }
     }
 
-    /** That of a folder ends with a slash. */
+    /** Returns the name of the zip entry, which ends with a slash for a directory. */
     private static String entryName(Path directory, Path file) {
         String name = directory.relativize(file).toString().replace('\\', '/');
         return Files.isDirectory(file) ? name + '/' : name;
@@ -58,7 +64,7 @@ public final class DirectoryJar {
         return ContentHash.toHex(digest);
     }
 
-    /** Stored, not deflated: it is read often, and soon thrown away. */
+    /** Writes the jar without compression, because it is read often and discarded soon. */
     private static void pack(Path directory, List<Path> files, Path jar) throws IOException {
         try (OutputStream out = Files.newOutputStream(jar);
                 ZipOutputStream zip = new ZipOutputStream(out)) {

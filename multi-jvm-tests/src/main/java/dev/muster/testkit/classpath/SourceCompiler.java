@@ -14,12 +14,12 @@ import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
-/** Folders of Java sources, with resources among them. A source may lie anywhere in its folder, whatever its package. */
+/** Compiles directories of Java sources and resources into a jar. Source files need not be laid out by package. */
 record SourceCompiler(List<Path> directories) {
     /**
-     * A jar of their classes and resources.
+     * Returns a jar with the compiled classes and the resources.
      *
-     * @param dependencies what the sources find before the test's class path
+     * @param dependencies jars that precede the test's class path during compilation
      */
     Path compile(List<Path> dependencies, Path cache) throws IOException {
         Path classes = Files.createTempDirectory(cache, "sources-");

@@ -1,4 +1,4 @@
-/** The class path of a forked JVM: folders packed into jars, and the classes of another release before them. */
+/** Builds the class path of forked JVMs: packs directories into jars and puts the classes of another release first. */
 @NullMarked
 package dev.muster.testkit.classpath;
 

@@ -8,21 +8,21 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands items to a sink in their order, by a thread of its own, so that whoever has them never waits for the sink.
+ * Delivers items to a sink in order on a dedicated thread, so that producers never wait for the sink.
  *
- * <p>At most {@link #MAX_ITEMS} items and {@link #MAX_BYTES} bytes wait; beyond that the oldest are dropped and counted,
- * and an item that tells the count takes their place. Safe to use from several threads.
+ * <p>The queue holds at most {@link #MAX_ITEMS} items and {@link #MAX_BYTES} bytes. Beyond that, the oldest items are
+ * dropped and replaced by a marker item that carries their count. Thread safe.
  *
- * @param <T> the items
+ * @param <T> the type of the items
  */
 public final class AsyncDeliveryQueue<T> implements AutoCloseable {
     public static final int MAX_ITEMS = 10_000;
     static final long MAX_BYTES = 16L * 1024 * 1024;
 
-    /** Where items go. */
+    /** Receives the items of the queue. */
     @FunctionalInterface
     public interface Sink<T> {
-        /** Takes one; an exception is reported, and the next item comes all the same. */
+        /** Handles one item. An exception is printed and does not stop the delivery of later items. */
         void accept(T item) throws Exception;
     }
 
@@ -38,9 +38,11 @@ public final class AsyncDeliveryQueue<T> implements AutoCloseable {
     private boolean isClosed;
 
     /**
-     * @param name what is delivered, for messages and the thread's name
-     * @param sizeInBytes the bytes that an item holds
-     * @param gapMarkerFactory the item that stands for a number of dropped ones
+     * Creates a queue; call {@link #start} to begin delivering.
+     *
+     * @param name identifies the queue in messages and in the thread's name
+     * @param sizeInBytes returns the size of an item
+     * @param gapMarkerFactory creates the item that replaces a given number of dropped items
      */
     public AsyncDeliveryQueue(
             String name, ToIntFunction<T> sizeInBytes, LongFunction<T> gapMarkerFactory, Sink<T> sink) {
@@ -57,7 +59,7 @@ public final class AsyncDeliveryQueue<T> implements AutoCloseable {
         return this;
     }
 
-    /** Adds an item; after {@link #close} it is ignored. */
+    /** Adds an item, or ignores it if the queue is closed. */
     public synchronized void offer(T item) {
         if (isClosed) {
             return;
@@ -75,13 +77,15 @@ public final class AsyncDeliveryQueue<T> implements AutoCloseable {
         for (T item = awaitNextItem(); item != null; item = awaitNextItem()) {
             try {
                 sink.accept(item);
-            } catch (Exception | Error failure) { // of the user's listener: the rest must still arrive
+            } catch (Exception | Error failure) { // A failure in the user's listener must not block later items.
                 System.err.println(name + ": " + failure);
             }
         }
     }
 
-    /** The next item once there is one, or null when there will be none. */
+    /**
+     * Blocks until an item is available. Returns null when the queue is closed and empty, or the thread is interrupted.
+     */
     private synchronized @Nullable T awaitNextItem() {
         isSinkBusy = false;
         notifyAll();
@@ -108,7 +112,7 @@ public final class AsyncDeliveryQueue<T> implements AutoCloseable {
         return item;
     }
 
-    /** Waits until the sink has taken all, but not longer than {@code timeout}. */
+    /** Waits until the sink has handled all items or the timeout elapses. */
     public synchronized void flush(Duration timeout) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
         while (isSinkBusy || !pending.isEmpty() || dropped > 0) {
@@ -120,7 +124,7 @@ public final class AsyncDeliveryQueue<T> implements AutoCloseable {
         }
     }
 
-    /** Takes nothing more; what waits is still delivered. */
+    /** Stops accepting items. Items that are already queued are still delivered. */
     @Override
     public synchronized void close() {
         isClosed = true;

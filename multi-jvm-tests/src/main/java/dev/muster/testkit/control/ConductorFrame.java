@@ -2,8 +2,12 @@ package dev.muster.testkit.control;
 
 import java.io.IOException;
 
-/** One message on the control socket: what it is, a number (mostly the call it belongs to), and serialized content. */
-@SuppressWarnings("ArrayRecordComponent") // not copied: a frame is written or read once, by one owner
+/**
+ * One message on the control socket. Its number is the call id for requests and replies, and a timestamp for frames
+ * that the node pushes.
+ */
+// The array is not copied, because a frame has one owner and is written or read once.
+@SuppressWarnings("ArrayRecordComponent")
 public record ConductorFrame(Kind kind, long number, byte[] content) {
     public enum Kind {
         START(1),
@@ -11,11 +15,13 @@ public record ConductorFrame(Kind kind, long number, byte[] content) {
         STOP(3),
         RETURNED(4),
         FAILED(5),
-        /** Pushed by the node; the number is its time. */
+        /** An event pushed by the node. The number is its timestamp. */
         EVENT(6),
-        /** The node runs; the number is its time. */
+        /** A heartbeat from the node. The number is its timestamp. */
         BEAT(7),
-        /** Pushed by the node's ticker: content is a {@code StallReport}, the number its time. */
+        /**
+         * A stall detected by the node's ticker. The content is a {@code StallReport}, and the number is its timestamp.
+         */
         STALLED(8);
 
         private final byte code;
@@ -38,7 +44,7 @@ public record ConductorFrame(Kind kind, long number, byte[] content) {
         }
     }
 
-    /** The event that stands for so many that were dropped. */
+    /** Returns the event frame that replaces {@code dropped} lost events. */
     public static ConductorFrame droppedEventsMarker(long dropped) {
         return new ConductorFrame(
                 Kind.EVENT,

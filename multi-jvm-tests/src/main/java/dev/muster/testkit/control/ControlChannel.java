@@ -9,10 +9,11 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frames over a stream socket: four bytes of length, one of kind, eight of call number, then the content.
+ * Reads and writes control frames on a stream socket. A frame consists of a four-byte content length, a one-byte kind,
+ * an eight-byte number and the content.
  *
- * <p>Any thread may write, one thread reads. A length beyond {@link #MAX_CONTENT_BYTES} is refused before anything is
- * allocated for it.
+ * <p>Any thread may write, but only one may read. A length above {@link #MAX_CONTENT_BYTES} is rejected before any
+ * memory is allocated for it.
  */
 public final class ControlChannel implements AutoCloseable {
     public static final int MAX_CONTENT_BYTES = 16 * 1024 * 1024;
@@ -53,7 +54,7 @@ public final class ControlChannel implements AutoCloseable {
         }
     }
 
-    /** The next frame, or null when the other side has closed. */
+    /** Returns the next frame, or null if the peer has closed the socket. */
     @Nullable
     public ConductorFrame read() throws IOException {
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);

@@ -10,11 +10,11 @@ import java.io.ObjectOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Java serialization of calls and results.
+ * Serializes remote calls and their results with Java serialization.
  *
- * <p>This is the only place where Java serialization is used, and only between a test and the JVMs it started itself,
- * over a socket in a directory that only their user can open. Nothing that a cluster member sends to another, and
- * nothing a network can reach, is ever decoded here.
+ * <p>This is the only use of Java serialization. It is limited to a test and the JVMs that it started, over a socket in
+ * a directory that only their user can open. Messages between cluster members and data from the network are never
+ * decoded here.
  */
 public final class ControlSerializer {
     private static final ObjectInputFilter SIZE_FILTER = ObjectInputFilter.Config.createFilter("maxdepth=200;maxarray="
@@ -22,7 +22,7 @@ public final class ControlSerializer {
 
     private ControlSerializer() {}
 
-    /** The bytes of {@code value}; {@code description} names it in the message when it is refused. */
+    /** Serializes {@code value}. The description identifies it in the exception if it is rejected. */
     public static byte[] serialize(@Nullable Object value, String description) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {

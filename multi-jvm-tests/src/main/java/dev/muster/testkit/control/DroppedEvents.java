@@ -3,12 +3,11 @@ package dev.muster.testkit.control;
 import java.io.Serializable;
 
 /**
- * Stands for events that were lost because they came faster than they could be taken.
+ * A marker for events that were dropped because they were pushed faster than they could be consumed.
  *
- * @param events how many, at least 1
+ * @param events the number of dropped events, at least 1
  */
 public record DroppedEvents(long events) implements Serializable {
-    /** Checks the number. */
     public DroppedEvents {
         if (events < 1) {
             throw new IllegalArgumentException("events must be at least 1, was " + events);

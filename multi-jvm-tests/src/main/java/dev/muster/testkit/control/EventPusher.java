@@ -5,13 +5,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pushes events from a forked JVM to the test that forked it; for code that runs there: targets, entities, remote calls.
+ * Pushes events from a forked JVM to the test that forked it.
  *
- * <p>A forked JVM has one conductor and so one way to push, which is why this is static: code that is made deep in a node
- * needs no handle. Safe to call from any thread; never waits.
+ * <p>A forked JVM has exactly one conductor, so this class is static, and code deep inside a node needs no handle to
+ * use it. It is thread safe and never blocks.
  */
 public final class EventPusher {
-    /** The most bytes that one event may take, serialized. */
+    /** The maximum serialized size of one event. */
     public static final int MAX_EVENT_BYTES = 64 * 1024;
 
     private static final AtomicReference<@Nullable AsyncDeliveryQueue<ConductorFrame>> QUEUE = new AtomicReference<>();
@@ -19,12 +19,11 @@ public final class EventPusher {
     private EventPusher() {}
 
     /**
-     * Pushes {@code value} with the time of this call; it is written down before this returns, so it may change after.
-     * Events arrive in the order pushed. If the test takes them too slowly, the oldest of 10 000 are dropped, and a
-     * {@link DroppedEvents} tells how many. In a JVM that no conductor forked this does nothing.
+     * Pushes {@code value} with the current time. The value is serialized before this method returns, so it may be
+     * modified afterward. Events arrive in order. If more than 10,000 are queued, the oldest are replaced by a
+     * {@link DroppedEvents}. In a JVM that was not forked by a conductor, this method does nothing.
      *
-     * @throws RefusedCallException if the value, or something in it, is not serializable, or takes more than
-     *     {@link #MAX_EVENT_BYTES}
+     * @throws RefusedCallException if the value is not serializable or exceeds {@link #MAX_EVENT_BYTES}
      */
     public static void push(Serializable value) {
         AsyncDeliveryQueue<ConductorFrame> queue = QUEUE.get();
@@ -39,7 +38,7 @@ public final class EventPusher {
         queue.offer(new ConductorFrame(ConductorFrame.Kind.EVENT, System.nanoTime(), bytes));
     }
 
-    /** Where the events of this JVM go from now on. */
+    /** Sends all future events of this JVM over {@code channel}, and returns the queue that buffers them. */
     public static AsyncDeliveryQueue<ConductorFrame> connect(ControlChannel channel) {
         AsyncDeliveryQueue<ConductorFrame> queue = new AsyncDeliveryQueue<>(
                 "events", frame -> frame.content().length, ConductorFrame::droppedEventsMarker, channel::write);

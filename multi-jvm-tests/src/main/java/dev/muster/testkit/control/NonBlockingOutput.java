@@ -10,11 +10,11 @@ import java.time.Duration;
 import java.util.Arrays;
 
 /**
- * Standard output and standard error of a forked JVM, which never wait for the conductor to read: a conductor that stands
- * still must not stop its nodes.
+ * The standard output and standard error of a forked JVM. Writes never block, because a stalled conductor that stops
+ * reading must not stall its nodes.
  *
- * <p>What waits is bounded; beyond that the oldest is dropped, and a line tells so. What waits when the JVM is killed is
- * lost; {@link #flush} before an orderly end.
+ * <p>The buffer is bounded. When it overflows, the oldest output is dropped and replaced by a notice. Buffered output
+ * is lost if the JVM is killed, so call {@link #flush} before a graceful exit.
  */
 public final class NonBlockingOutput extends OutputStream {
     private final AsyncDeliveryQueue<byte[]> chunks;
@@ -28,7 +28,7 @@ public final class NonBlockingOutput extends OutputStream {
                 chunk -> writeIgnoringFailure(out, chunk));
     }
 
-    /** That nobody reads any more cannot be said anywhere: what said it would come here again. */
+    /** Ignores write failures, because the error message would be written to this same stream. */
     private static void writeIgnoringFailure(OutputStream out, byte[] chunk) {
         try {
             out.write(chunk);
@@ -37,7 +37,7 @@ public final class NonBlockingOutput extends OutputStream {
         }
     }
 
-    /** Puts itself in the place of {@link System#out} and {@link System#err}. */
+    /** Creates an instance and installs it as {@link System#out} and {@link System#err}. */
     public static NonBlockingOutput install() {
         NonBlockingOutput output = new NonBlockingOutput(new FileOutputStream(FileDescriptor.out));
         PrintStream stream = output.start();
@@ -63,7 +63,7 @@ public final class NonBlockingOutput extends OutputStream {
         }
     }
 
-    /** Waits until all is written, but not longer than {@code timeout}. */
+    /** Waits until all buffered output has been written or the timeout elapses. */
     public void flush(Duration timeout) {
         try {
             chunks.flush(timeout);

@@ -1,6 +1,9 @@
 package dev.muster.testkit.control;
 
-/** A call was not sent, or its result not returned, because something in it cannot be serialized; says what. */
+/**
+ * Thrown when a remote call, its result or a pushed event cannot be sent because it is not serializable or is too
+ * large. The message identifies the offending value.
+ */
 public final class RefusedCallException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

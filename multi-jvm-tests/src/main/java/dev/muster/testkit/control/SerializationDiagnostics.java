@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Finds what in a lambda or value is not serializable, and says it in the reader's terms: captured variable, field. */
+/**
+ * Finds the part of a lambda or value that is not serializable, and describes it as a captured variable, field or
+ * element.
+ */
 final class SerializationDiagnostics {
     private static final int MAX_DEPTH = 12;
     private static final String LAMBDA_PREFIX = "lambda$";
@@ -97,7 +100,10 @@ final class SerializationDiagnostics {
         return null;
     }
 
-    /** The field's value, or null where the module system keeps it to itself: those are JDK classes, not the culprit. */
+    /**
+     * Returns the field's value, or null if it is primitive or the module system denies access. Inaccessible fields
+     * belong to JDK classes, which are not the cause.
+     */
     private static @Nullable Object readField(Field field, Object owner) {
         try {
             return !field.getType().isPrimitive() && field.trySetAccessible() ? field.get(owner) : null;
@@ -120,7 +126,7 @@ final class SerializationDiagnostics {
         }
     }
 
-    /** The captured variable's position among those the lambda uses; the compiler does not keep its name. */
+    /** Names a captured variable by its position, because the compiler does not keep its name. */
     private static String nameOfCapture(SerializedLambda lambda, int index) {
         boolean capturesThis = lambda.getImplMethodKind() != MethodHandleInfo.REF_invokeStatic
                 && lambda.getImplMethodKind() != MethodHandleInfo.REF_newInvokeSpecial;
@@ -130,7 +136,10 @@ final class SerializationDiagnostics {
         return "variable " + (capturesThis ? index : index + 1);
     }
 
-    /** The class and method that hold the lambda: javac names its body {@code lambda$method$...}. */
+    /**
+     * Returns the class and method that contain the lambda. It relies on javac naming the body
+     * {@code lambda$method$...}.
+     */
     private static String enclosingMethodOf(SerializedLambda lambda) {
         String type = lambda.getCapturingClass().replace('/', '.');
         String body = lambda.getImplMethodName();

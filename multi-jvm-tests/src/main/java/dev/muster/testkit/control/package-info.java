@@ -1,4 +1,4 @@
-/** What travels between a test and a forked JVM, in frames and bounded queues. */
+/** The control channel between a test and a forked JVM: frames, serialization and bounded queues. */
 @NullMarked
 package dev.muster.testkit.control;
 

@@ -17,30 +17,30 @@ import scala.collection.immutable.TreeSet$;
 import scala.math.Ordering$;
 
 /**
- * What the transport of one actor system does not let through; runs in the JVM of a node, whose Artery is in test mode.
+ * Drops messages in the Artery transport of one actor system. It runs in a node's JVM, with Artery in test mode.
  *
- * <p>Artery has a stage on each stream, outbound and inbound, that asks one shared state whether its own address is cut
- * from that of the peer. The command that Pekko offers to change that state cuts both directions whatever direction it is
- * told, since both stages ask the same question. So this class puts a set into that state that looks who asks. Where the
- * stages stand decides what passes a cut; see {@link FilterNetwork}.
+ * <p>Artery has a test stage on each inbound and outbound stream, and both check one shared state for whether the peer
+ * is blackholed. Pekko's own command for changing that state therefore always cuts both directions. To cut only one,
+ * this class installs by reflection a set whose membership test inspects the call stack to find out which stage is
+ * calling. The position of the stages determines what still passes a cut; see {@link FilterNetwork}.
  */
 final class ArteryFilter {
     private static final String INBOUND_STAGE = "org.apache.pekko.remote.artery.InboundTestStage";
     private static final String OUTBOUND_STAGE = "org.apache.pekko.remote.artery.OutboundTestStage";
-    /** The question comes through the state and the tree of a set of Scala. */
+    /** Deep enough to reach the stage through the frames of the shared state and Scala's tree set. */
     private static final int MAX_STACK_FRAMES = 24;
 
     private static final StackWalker STACK_WALKER = StackWalker.getInstance();
 
     private ArteryFilter() {}
 
-    /** Replaces what {@code system} does not let through; in force when it returns. */
+    /** Replaces the cuts of {@code system}. They are in effect when this method returns. */
     static void applyCuts(ExtendedActorSystem system, NodeCuts cuts) {
         Address self = system.provider().getDefaultAddress();
         testStateOf(system).set(new TestState(blackholes(self, cuts), Option.empty()));
     }
 
-    @SuppressWarnings("unchecked") // Java sees no type arguments in the signatures of Scala's maps
+    @SuppressWarnings("unchecked") // Java sees no type arguments in the signatures of Scala's maps.
     private static Map<Address, Set<Address>> blackholes(Address self, NodeCuts cuts) {
         Map<Address, Set<Address>> none = Map$.MODULE$.empty();
         return cuts.isEmpty() ? none : none.updated(self, directionAwareSet(cuts, self));
@@ -55,7 +55,7 @@ final class ArteryFilter {
         Object transport = provider.transport();
         Object shared = readField(ArteryTransport.class, "testState", transport);
         if (readField(shared.getClass(), "state", shared) instanceof AtomicReference<?> state) {
-            @SuppressWarnings("unchecked") // it holds a TestState, and is given one
+            @SuppressWarnings("unchecked") // The reference only ever holds a TestState.
             AtomicReference<Object> typed = (AtomicReference<Object>) state;
             return typed;
         }
@@ -74,7 +74,10 @@ final class ArteryFilter {
         }
     }
 
-    /** A set of one address, ordered so that it equals each that is cut: Java cannot implement a set of Scala otherwise. */
+    /**
+     * Returns a one-element set whose ordering makes it contain every peer that is cut. Java cannot implement a Scala
+     * set directly.
+     */
     private static Set<Address> directionAwareSet(NodeCuts cuts, Address self) {
         Comparator<Address> order = (peer, unused) -> isCut(cuts, peer) ? 0 : 1;
         return TreeSet$.MODULE$

@@ -6,15 +6,15 @@ import org.apache.pekko.actor.Extension;
 import org.apache.pekko.actor.ExtensionIdProvider;
 
 /**
- * Puts the cuts that hold when an actor system starts in force before it sends its first message. Does nothing where Artery
- * is not in test mode.
+ * A Pekko extension that applies the configured cuts when an actor system starts, before it sends its first message. It
+ * does nothing unless Artery is in test mode.
  */
 public final class FilterExtension extends AbstractExtensionId<Extension> implements ExtensionIdProvider {
     static final String TEST_MODE = "pekko.remote.artery.advanced.test-mode";
     static final String OUTBOUND = "muster.testkit.filter.outbound";
     static final String INBOUND = "muster.testkit.filter.inbound";
 
-    /** By the actor system, from its configuration. */
+    /** Creates the extension id. Pekko calls this for the entry in {@code pekko.library-extensions}. */
     public FilterExtension() {}
 
     @Override

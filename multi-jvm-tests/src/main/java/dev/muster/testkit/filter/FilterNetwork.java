@@ -24,21 +24,21 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * Cuts between nodes that the nodes make themselves: the one does not send, the other does not take in. Needs no privilege
- * and no packet more; the quickest network, and the least faithful one. Thread safe.
+ * A network in which the nodes themselves enforce cuts: the sender drops outbound messages and the receiver drops
+ * inbound ones. It needs no privileges and adds no traffic, which makes it the fastest mode and the least realistic.
+ * Thread safe.
  *
- * <p>A cut of one direction drops every message that {@code from} sends {@code to}: of users, of Pekko's cluster, SWIM's
- * probes and the frames of formation, on all three streams of Artery. Two things differ from a cut of packets:
+ * <p>A one-way cut drops every message in that direction on all three Artery streams: user messages, Pekko Cluster
+ * messages, SWIM probes and formation frames. It differs from a packet-level cut in two ways:
  *
  * <ul>
- *   <li>Messages are lost, not held: nobody sends them again after the heal, but for Pekko's system messages, which are
- *       delivered then.
- *   <li>Connections come about, and the first handshake of a node that has just started may pass, because those that are cut
- *       from it do not know yet whose it is. It carries no message. Messages that wait for a handshake which a cut prevents
- *       are held, as many as Artery's queues take, and delivered after the heal.
+ *   <li>Messages are lost instead of delayed. Only Pekko's system messages are redelivered after the cut heals.
+ *   <li>Connections are still established, and the first handshake of a newly started node may pass, because the
+ *       receiver cannot yet identify its origin. The handshake carries no message. Messages that wait for a blocked
+ *       handshake are buffered, up to the size of Artery's queues, and delivered after the cut heals.
  * </ul>
  *
- * <p>Only {@link #set} talks to nodes; what a node that is not running is to drop it learns at its start, by
+ * <p>{@link #set} calls only running nodes. A node that is not running receives its cuts at startup through
  * {@link #configOverrides}.
  */
 public final class FilterNetwork implements FaultyNetwork {
@@ -60,21 +60,21 @@ public final class FilterNetwork implements FaultyNetwork {
     private final Map<String, Attachment> attachments = new LinkedHashMap<>();
     private final SortedSet<Direction> cuts = new TreeSet<>();
     private final SortedSet<String> running = new TreeSet<>();
-    /** Those that hold something else than they should; a node that could not be told is told again by the next call. */
+    /** The nodes whose cuts are out of date. If an update fails, the next call retries it. */
     private final SortedSet<String> outdated = new TreeSet<>();
 
-    /** Runs actions in the JVMs of nodes. Thread safe. */
+    /** Runs actions in the JVMs of nodes. Implementations must be thread safe. */
     @FunctionalInterface
     public interface NodeCalls {
-        /** Runs {@code action} on the running node of that name, and returns when it is done; throws what prevents that. */
+        /** Runs {@code action} on the named node and waits for it to finish. Failures are thrown to the caller. */
         void runOnNode(String node, RemoteAction<Node> action);
     }
 
     /**
-     * A network without nodes.
+     * Creates a network without nodes.
      *
-     * @param calls how to reach those that run
-     * @param ports free ports of 127.0.0.1, another one each time
+     * @param calls runs actions on running nodes
+     * @param ports supplies a different free port on 127.0.0.1 each time
      */
     public FilterNetwork(NodeCalls calls, IntSupplier ports) {
         this.calls = calls;
@@ -99,10 +99,7 @@ public final class FilterNetwork implements FaultyNetwork {
         });
     }
 
-    /**
-     * The configuration a node needs at each start, as keys and values of system properties: it holds the cuts that are in
-     * force now.
-     */
+    /** Returns the system properties that a node needs at each start, which include the currently active cuts. */
     public synchronized Map<String, String> configOverrides(String name) {
         NodeCuts nodeCuts = NodeCuts.forNode(name, cuts, attachments);
         Map<String, String> overrides = new TreeMap<>();
@@ -112,21 +109,23 @@ public final class FilterNetwork implements FaultyNetwork {
         return overrides;
     }
 
-    /** System properties have no lists, but the configuration reads keys that are numbers as one; an empty one has no key. */
+    /**
+     * Encodes a list as numbered keys, which the configuration library reads as a list. An empty list produces no keys.
+     */
     private static void putList(Map<String, String> overrides, String key, List<String> values) {
         for (int i = 0; i < values.size(); i++) {
             overrides.put(key + "." + i, values.get(i));
         }
     }
 
-    /** The node runs now: it is told what holds now, and of each change. */
+    /** Sends the current cuts to a node that has become callable, and includes it in future updates. */
     public synchronized void onNodeStarted(String name) {
         NodeCuts nodeCuts = NodeCuts.forNode(name, cuts, attachments);
         running.add(name);
         sendCuts(name, nodeCuts);
     }
 
-    /** The node runs no more: it is told nothing. */
+    /** Stops sending updates to the node. */
     public synchronized void onNodeStopped(String name) {
         running.remove(name);
     }
@@ -158,7 +157,7 @@ public final class FilterNetwork implements FaultyNetwork {
         outdated.remove(name);
     }
 
-    /** Always refused: {@link #cannot}. */
+    /** Always throws, because this mode cannot reset connections; see {@link #cannot}. */
     @Override
     public void reset(String first, String second) {
         throw new UnsupportedOperationException("mode FILTER cannot reset connections, because " + UNSUPPORTED_REASON);
@@ -182,7 +181,7 @@ public final class FilterNetwork implements FaultyNetwork {
         return String.join("\n", lines);
     }
 
-    /** Forgets all cuts, and tells nobody: nodes take theirs with them. */
+    /** Discards all cuts without updating the nodes, whose filters end with their JVMs. */
     @Override
     public synchronized void close() {
         cuts.clear();

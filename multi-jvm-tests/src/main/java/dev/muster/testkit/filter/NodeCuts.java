@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What one node does not let through.
+ * The peers whose messages one node drops.
  *
- * @param outbound the addresses, {@code host:port}, to which it sends nothing
- * @param inbound the addresses from which it takes in nothing
+ * @param outbound the addresses, as {@code host:port}, to which it sends nothing
+ * @param inbound the addresses from which it accepts nothing
  */
 record NodeCuts(List<String> outbound, List<String> inbound) implements Serializable {
     private static final long serialVersionUID = 1;
@@ -22,7 +22,7 @@ record NodeCuts(List<String> outbound, List<String> inbound) implements Serializ
         inbound = List.copyOf(inbound);
     }
 
-    /** What {@code cuts} mean for the node {@code name}. */
+    /** Selects the cuts that involve the named node. */
     static NodeCuts forNode(String name, Collection<Direction> cuts, Map<String, Attachment> attachments) {
         List<String> outbound = new ArrayList<>();
         List<String> inbound = new ArrayList<>();

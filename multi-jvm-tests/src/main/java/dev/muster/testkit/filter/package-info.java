@@ -1,6 +1,6 @@
 /**
- * Cuts between nodes that need no privilege: each node drops what it would send or has received, by the seam that Pekko's
- * own multi-node tests use, the test mode of Artery.
+ * Cuts links between nodes without privileges. Each node drops its own outbound and inbound messages using Artery's
+ * test mode, the same mechanism that Pekko's multi-node tests use.
  */
 @NullMarked
 package dev.muster.testkit.filter;

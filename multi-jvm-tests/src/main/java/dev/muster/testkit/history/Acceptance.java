@@ -1,7 +1,12 @@
 package dev.muster.testkit.history;
 
-/** Whether the outside (a journal, a store) took an effect of an entity, or refused it as one of a stale epoch. */
+/**
+ * Whether an external system, such as a journal or store, accepted a side effect of an entity. See
+ * {@link Event.Effect}.
+ */
 public enum Acceptance {
+    /** The side effect was applied. */
     ACCEPTED,
+    /** The side effect was rejected because it came from a stale epoch. */
     REJECTED
 }

@@ -5,21 +5,28 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The checks of a history: pure functions from what was recorded to a verdict. Each looks at the operations and
- * observations of its kind only, and says in its remarks how many there were.
+ * Consistency checks for a recorded {@link History}. Each check is a pure function from a transcript to a verdict. It
+ * examines only the operations and observations that are relevant to it, and reports their number in its remarks.
  *
- * <p>A truncated transcript gets {@link Verdict.Unknown} from every check; one in which nobody has read an object that was
- * written to gets it from those that look at the object.
+ * <pre>{@code
+ * Checks.all(history.transcript()).requireValid();
+ * }</pre>
+ *
+ * <p>Every check returns {@link Verdict.Unknown} for a truncated transcript. So does a check of an object that was
+ * written but never read.
  */
 public final class Checks {
     private Checks() {}
 
-    /** All checks, everything held to be linearizable: {@link Expectations#strict()}. */
+    /** Runs all checks with {@link Expectations#strict()}, which expects every object to be linearizable. */
     public static Report all(Transcript transcript) {
         return all(transcript, Expectations.strict());
     }
 
-    /** All checks. Registers are searched for linearizations only if they are expected to be linearizable. */
+    /**
+     * Runs all checks with the given expectations. The {@link #registers} check runs only if registers are expected to
+     * be linearizable.
+     */
     public static Report all(Transcript transcript, Expectations expected) {
         List<Verdict> verdicts = new ArrayList<>();
         verdicts.add(singleInstance(transcript));
@@ -33,12 +40,18 @@ public final class Checks {
         return new Report(verdicts);
     }
 
-    /** At most one incarnation of an entity is live, or a fence refuses the effects of the older ones. */
+    /**
+     * Checks that at most one incarnation of each entity is active at a time, or that fencing rejects the side effects
+     * of older incarnations.
+     */
     public static Verdict singleInstance(Transcript transcript) {
         return checkIfComplete(transcript, "single instance", () -> SingleInstanceChecker.check(transcript));
     }
 
-    /** What was acknowledged to be in a set or a register is seen by later reads (Jepsen's {@code set-full}). */
+    /**
+     * Checks that later reads see every acknowledged write to a set or register. This corresponds to Jepsen's
+     * {@code set-full}.
+     */
     public static Verdict noLostWrite(Transcript transcript, Expectations expected) {
         return checkIfComplete(
                 transcript,
@@ -46,25 +59,35 @@ public final class Checks {
                 () -> LostWriteChecker.check(transcript, expected.sets(), expected.registers()));
     }
 
-    /** The messages of each sender arrive in order, and gaps are failures that the sender knows of. */
+    /**
+     * Checks that the messages of each sender arrive in order, that no acknowledged message is missing, and that
+     * duplicates occur only if {@code delivery} allows them.
+     */
     public static Verdict orderPerSender(Transcript transcript, Delivery delivery) {
         return checkIfComplete(transcript, "order per sender", () -> SenderOrderChecker.check(transcript, delivery));
     }
 
-    /** Reads of counters are possible sums (Jepsen's {@code counter}, Maelstrom's {@code pn-counter}). */
+    /**
+     * Checks that every counter read returns a possible sum of the additions. This corresponds to Jepsen's
+     * {@code counter} and Maelstrom's {@code pn-counter}.
+     */
     public static Verdict counterRange(Transcript transcript, Consistency consistency) {
         return checkIfComplete(transcript, "counter range", () -> CounterRangeChecker.check(transcript, consistency));
     }
 
-    /** Elements come by adds and go by removes that may have seen them: observed-remove sets, and plain ones. */
+    /**
+     * Checks that an element appears in a set only after an add, and disappears only after a remove that may have
+     * observed the add. It applies to both observed-remove sets and ordinary sets.
+     */
     public static Verdict sets(Transcript transcript, Consistency consistency) {
         return checkIfComplete(transcript, "set", () -> SetReadChecker.check(transcript, consistency));
     }
 
     /**
-     * Registers are linearizable (Wing and Gong 1993, Lowe 2017).
+     * Checks that all registers are linearizable (Wing and Gong 1993, Lowe 2017).
      *
-     * @param maxStates how many states the search may remember per register, 1 or more; at the bound the verdict is unknown
+     * @param maxStates the maximum number of search states per register, at least 1; if it is exceeded, the verdict is
+     *     {@link Verdict.Unknown}
      */
     public static Verdict registers(Transcript transcript, int maxStates) {
         requirePositiveMaxStates(maxStates);
@@ -73,10 +96,11 @@ public final class Checks {
     }
 
     /**
-     * Registers, counters and sets are linearizable. For counters and sets that is stricter than the other checks, and
-     * the number of states may double with each update of unknown outcome.
+     * Checks that all registers, counters and sets are linearizable. For counters and sets this is stricter than the
+     * other checks, and the number of search states may double with each update of unknown outcome.
      *
-     * @param maxStates how many states the search may remember per object, 1 or more; at the bound the verdict is unknown
+     * @param maxStates the maximum number of search states per object, at least 1; if it is exceeded, the verdict is
+     *     {@link Verdict.Unknown}
      */
     public static Verdict linearizable(Transcript transcript, int maxStates) {
         requirePositiveMaxStates(maxStates);

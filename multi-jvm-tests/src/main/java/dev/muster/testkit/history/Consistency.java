@@ -4,22 +4,25 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * What an object promises about when an update that has ended is seen by an operation that starts later.
- *
- * <p>The checkers of counters, sets and lost writes ask one question only: {@link #mustSee}.
+ * The consistency model of an object, which determines when a completed update must be visible to a later operation.
+ * The checks of counters, sets and lost writes depend on it.
  */
 public enum Consistency {
-    /** All that ended before is seen (Herlihy and Wing 1990). */
+    /** An operation sees every update that completed before it started (Herlihy and Wing 1990). */
     LINEARIZABLE,
     /**
-     * A client sees what it did and what it saw itself (read your writes, monotonic reads; Terry et al. 1994), and all
-     * that ended before the replicas {@linkplain History#settled() settled}. For clients that keep to one replica.
+     * A client sees its own updates and everything it has already read (read-your-writes and monotonic reads; Terry et
+     * al. 1994), plus every update that completed before the replicas {@linkplain History#settled() settled}. Use it
+     * for clients that stay on one replica.
      */
     SESSION,
-    /** All that ended before the replicas {@linkplain History#settled() settled} is seen. */
+    /** An operation sees every update that completed before the replicas {@linkplain History#settled() settled}. */
     EVENTUAL;
 
-    /** Whether {@code later} has to see what {@code earlier} did, given the sorted instants at which replicas settled. */
+    /**
+     * Returns whether {@code later} must observe {@code earlier}, given the sorted times at which the replicas
+     * converged.
+     */
     boolean mustSee(RecordedCall earlier, RecordedCall later, List<Long> settledNanos) {
         if (!earlier.isOk() || earlier.endedNanos() >= later.invokedNanos()) {
             return false;

@@ -4,13 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Each read of a counter is the sum of the adds that it has to see and of some of those that it may see.
+ * Checks that each counter read equals the sum of the additions that it must see plus a subset of those that it may
+ * see.
  *
- * <p>This is Jepsen's {@code counter}, which bounds a read by the adds that were acknowledged before it started and
- * those that were tried before it ended, joined with Maelstrom's {@code pn-counter}, which holds the final reads of an
- * eventually consistent counter against all acknowledged adds and any subset of those of unknown outcome. What a read
- * has to see is {@link Consistency}'s to say. We depart in two points: deltas may be negative for either kind, and not
- * only the range but the set of possible sums is checked, as far as {@link SubsetSums} can.
+ * <p>This combines Jepsen's {@code counter}, which bounds a read by the additions acknowledged before it started and
+ * those attempted before it ended, with Maelstrom's {@code pn-counter}, which compares the final reads of an eventually
+ * consistent counter with all acknowledged additions plus any subset of those with unknown outcome. {@link Consistency}
+ * determines what a read must see. We depart from them in two ways: deltas may be negative under every consistency
+ * model, and the value is checked against the set of possible sums and not only their range, within the limits of
+ * {@link SubsetSums}.
  */
 final class CounterRangeChecker {
     private static final String CHECK_NAME = "counter range";
@@ -85,7 +87,7 @@ final class CounterRangeChecker {
         }
     }
 
-    /** If no read has to see any add that was acknowledged, nothing was proven about this counter. */
+    /** Makes the verdict unknown unless some read is required to see all acknowledged additions. */
     private void requireSettledRead(List<RecordedCall> adds, List<RecordedCall> successfulReads) {
         if (consistency == Consistency.LINEARIZABLE) {
             return;

@@ -1,9 +1,9 @@
 package dev.muster.testkit.history;
 
-/** What a sender and a receiver promise about one message. */
+/** The delivery guarantee between a sender and a receiver. */
 public enum Delivery {
-    /** Never twice. */
+    /** A message never arrives twice. */
     AT_MOST_ONCE,
-    /** Perhaps several times; order is then judged by each message's first arrival. */
+    /** A message may arrive more than once. Only its first arrival is checked for order. */
     AT_LEAST_ONCE
 }

@@ -4,36 +4,40 @@ import java.io.Serializable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of a history. Instants are nanoseconds of the machine's monotonic clock ({@link System#nanoTime()}), which
- * all JVMs of one machine share; they are compared as numbers. Immutable.
+ * One immutable entry in a {@link History}. Timestamps come from {@link System#nanoTime()}, which all JVMs on one
+ * machine share, and are compared numerically.
  */
 public sealed interface Event extends Serializable {
 
-    /** When it happened, in nanoseconds. */
+    /** Returns the time of the event, in nanoseconds. */
     long atNanos();
 
     /**
-     * A client has started an operation.
+     * A client started an operation.
      *
-     * @param number pairs it with its end
+     * @param number the id that pairs this event with its {@link Ended} event
      */
     record Invoked(long atNanos, long number, String client, Operation operation) implements Event {
+        /** Creates the event. The client name must have 1 to 1,024 characters. */
         public Invoked {
             HistoryLimits.requireName("client", client);
         }
     }
 
-    /** A client knows how its operation ended, or that it will not learn it. */
+    /** An operation ended, either with a known outcome or because its client stopped waiting for one. */
     record Ended(long atNanos, long number, Outcome outcome) implements Event {}
 
-    /** What a node or the test's conductor saw, in contrast to what a client asked. Made anywhere, pushed to the history. */
+    /**
+     * An event observed by a node or by the test kit, as opposed to a client operation. Record it with
+     * {@link History#observed}, or push it from a node with {@code Probe.push}.
+     */
     sealed interface Observation extends Event {}
 
     /**
-     * An incarnation of an entity is live from here: it may answer and write.
+     * An incarnation of an entity became active, and may reply and write from this time on.
      *
-     * @param incarnation unique for the entity over the whole history
-     * @param epoch the fencing epoch, higher for every later incarnation; null if there is no fence
+     * @param incarnation an id that is unique for this entity within the history
+     * @param epoch the fencing epoch, which is higher for every later incarnation; null if the entity is not fenced
      */
     record Activated(
             long atNanos,
@@ -41,6 +45,7 @@ public sealed interface Event extends Serializable {
             String entity,
             String incarnation,
             @Nullable Long epoch) implements Observation {
+        /** Creates the event. Each name must have 1 to 1,024 characters. */
         public Activated {
             HistoryLimits.requireName("node", node);
             HistoryLimits.requireName("entity", entity);
@@ -48,8 +53,9 @@ public sealed interface Event extends Serializable {
         }
     }
 
-    /** An incarnation has stopped: passivated, handed off or fenced. */
+    /** An incarnation of an entity stopped because it was passivated, handed off or fenced. */
     record Deactivated(long atNanos, String node, String entity, String incarnation) implements Observation {
+        /** Creates the event. Each name must have 1 to 1,024 characters. */
         public Deactivated {
             HistoryLimits.requireName("node", node);
             HistoryLimits.requireName("entity", entity);
@@ -57,21 +63,23 @@ public sealed interface Event extends Serializable {
         }
     }
 
-    /** A process is gone, and with it every incarnation that was live on it. */
+    /** A node ended, which deactivates every incarnation that was active on it. */
     record NodeEnded(long atNanos, String node) implements Observation {
+        /** Creates the event. The node name must have 1 to 1,024 characters. */
         public NodeEnded {
             HistoryLimits.requireName("node", node);
         }
     }
 
     /**
-     * An incarnation has tried to change something outside itself.
+     * An incarnation of an entity attempted a side effect, such as a write to a store.
      *
-     * @param fromNanos when it began to
-     * @param atNanos when it knew, not before {@code fromNanos}
+     * @param fromNanos the time at which the attempt began
+     * @param atNanos the time at which its outcome was known, not before {@code fromNanos}
      */
     record Effect(long fromNanos, long atNanos, String entity, String incarnation, Acceptance acceptance)
             implements Observation {
+        /** Creates the event. Each name must have 1 to 1,024 characters. */
         public Effect {
             HistoryLimits.requireName("entity", entity);
             HistoryLimits.requireName("incarnation", incarnation);
@@ -83,17 +91,18 @@ public sealed interface Event extends Serializable {
     }
 
     /**
-     * A receiver has got a message.
+     * A message arrived at its receiver.
      *
-     * @param sequence the sender's count
+     * @param sequence the sequence number that the sender assigned
      */
     record Delivered(long atNanos, String receiver, String sender, long sequence) implements Observation {
+        /** Creates the event. Each name must have 1 to 1,024 characters. */
         public Delivered {
             HistoryLimits.requireName("receiver", receiver);
             HistoryLimits.requireName("sender", sender);
         }
     }
 
-    /** From here on every replica has all updates that had ended. */
+    /** The replicas converged: from this time on, every replica has all updates that completed before it. */
     record Settled(long atNanos) implements Observation {}
 }

@@ -1,8 +1,9 @@
 package dev.muster.testkit.history;
 
-/** Whether a transcript has all that was recorded. Without that it proves nothing, and every check says unknown. */
+/** Whether a transcript is complete. Every check returns {@link Verdict.Unknown} for one that is not. */
 public enum Extent {
+    /** The transcript contains every recorded event. */
     COMPLETE,
-    /** The recorder was full, or the file has no end. */
+    /** Events are missing, because the history reached its capacity or the parsed text was cut off. */
     TRUNCATED
 }

@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Collects what one check finds, and makes its verdict: violated if anything is, else unknown if anything is. */
+/**
+ * Collects the findings of one check and derives its verdict. A violation takes precedence over an inconclusive result.
+ */
 final class Findings {
     private static final int MAX_REPORTED_VIOLATIONS = 10;
 
@@ -25,14 +27,17 @@ final class Findings {
         }
     }
 
-    /** The first reason is kept. */
+    /** Marks the check as inconclusive. Only the first reason is kept. */
     void markInconclusive(String reason) {
         if (inconclusiveReason == null) {
             inconclusiveReason = reason;
         }
     }
 
-    /** As long as no answer shows the state of an object, every history of it is possible. */
+    /**
+     * Marks the check as inconclusive if the object was updated but no result reveals its state, because any behavior
+     * would then pass.
+     */
     void markInconclusiveIfNeverRead(String object, List<RecordedCall> calls) {
         List<RecordedCall> acknowledged =
                 calls.stream().filter(RecordedCall::isOk).toList();
@@ -45,7 +50,6 @@ final class Findings {
         remarks.add(remark);
     }
 
-    /** A remark, unless the number is none. */
     void addRemarkIfPositive(int count, String description) {
         if (count > 0) {
             addRemark(count + " " + description);

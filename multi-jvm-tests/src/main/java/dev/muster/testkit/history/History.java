@@ -10,18 +10,27 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records what clients ask and what nodes do. Thread safe; clients may share it from any thread.
+ * Records client operations and node events so that {@link Checks} can verify them. A cluster test obtains one by
+ * declaring a {@code History} parameter:
  *
- * <p>A client is what Jepsen calls a process: it does one thing at a time. An operation without an outcome stays open
- * for ever, but its client may go on, because here operations are numbered.
+ * <pre>{@code
+ * history.attempt("client 1", new Operation.CounterAdd("visits", 1), () -> add(node, 1));
+ * history.attempt("client 1", new Operation.CounterRead("visits"), () -> read(node));
+ * Checks.all(history.transcript()).requireValid();
+ * }</pre>
  *
- * <p>Memory is bounded: each event takes one of {@code capacity} cells, and each element of a set that was read takes
- * one more; a cell takes about 100 bytes with names of usual length. When the cells are used up, every further recording
- * throws {@link IllegalStateException} and the transcript is {@link Extent#TRUNCATED}, so that no check passes: a history
- * with something missing proves nothing.
+ * <p>A client corresponds to a process in Jepsen and runs one operation at a time. An operation with an unknown outcome
+ * stays pending forever, but unlike in Jepsen its client may continue, because operations are numbered.
+ *
+ * <p>Memory is bounded. Each event uses one of {@code capacity} cells, and each element returned by a set read uses one
+ * more. A cell takes about 100 bytes with typical names. Once the capacity is exhausted, further recording throws
+ * {@link IllegalStateException} and the transcript is {@link Extent#TRUNCATED}, so that no check passes on incomplete
+ * data.
+ *
+ * <p>This class is thread safe.
  */
 public final class History {
-    /** About 100 MB when full. */
+    /** The default capacity in cells. A full history of this size takes about 100 MB. */
     public static final int DEFAULT_CAPACITY = 1_000_000;
 
     private static final int MAX_CAPACITY = 1 << 24;
@@ -36,19 +45,19 @@ public final class History {
     private Extent extent = Extent.COMPLETE;
 
     /**
-     * A history of up to {@value #DEFAULT_CAPACITY} cells.
+     * Creates a history with a capacity of {@value #DEFAULT_CAPACITY} cells.
      *
-     * @param nanoClock {@code System::nanoTime} outside of tests of the history itself; must not go back
+     * @param nanoClock a monotonic clock, normally {@code System::nanoTime}
      */
     public History(LongSupplier nanoClock) {
         this(nanoClock, DEFAULT_CAPACITY);
     }
 
     /**
-     * A history with a bound of its own.
+     * Creates a history with the given capacity.
      *
-     * @param nanoClock {@code System::nanoTime} outside of tests of the history itself; must not go back
-     * @param capacity 1 to 2^24 cells
+     * @param nanoClock a monotonic clock, normally {@code System::nanoTime}
+     * @param capacity the number of cells, from 1 to 2^24
      */
     public History(LongSupplier nanoClock, int capacity) {
         if (capacity < 1 || capacity > MAX_CAPACITY) {
@@ -59,21 +68,23 @@ public final class History {
     }
 
     /**
-     * Runs one operation and records it: ok if the call returns, of unknown outcome if it throws.
+     * Runs {@code call} on the calling thread and records it as {@code operation}. The outcome is ok if the call
+     * returns, and unknown if it throws.
      *
-     * @return what the call returned, which is also the {@linkplain Operation#answer result}
-     * @throws Exception what the call threw
-     * @throws IllegalStateException if the client is busy, or the history is full; before the call, the call was not made
+     * @return the call's return value, from which the recorded {@linkplain Operation#answer result} is derived
+     * @throws Exception the exception that the call threw
+     * @throws IllegalStateException if the client has an operation in progress or the history is full; if this is
+     *     detected before the call, the call is not made
      */
     public <T> T record(String client, Operation operation, Callable<T> call) throws Exception {
         return record(client, operation, call, failure -> false);
     }
 
     /**
-     * As {@link #record(String, Operation, Callable)}.
+     * Like {@link #record(String, Operation, Callable)}, but records some exceptions as definite failures.
      *
-     * @param hadNoEffect picks the exceptions after which the operation certainly had no effect and never will, such as
-     *     a refusal by the owner. If in doubt: false
+     * @param hadNoEffect matches exceptions that prove that the operation did not and will not take effect, such as a
+     *     rejection by the owner. If in doubt, return false
      */
     public <T> T record(String client, Operation operation, Callable<T> call, Predicate<? super Exception> hadNoEffect)
             throws Exception {
@@ -92,12 +103,18 @@ public final class History {
         return value;
     }
 
-    /** As {@link #record(String, Operation, Callable)}, but an exception of the call is not thrown, only recorded. */
+    /**
+     * Like {@link #record(String, Operation, Callable)}, but returns the outcome instead of rethrowing the call's
+     * exception.
+     */
     public Outcome attempt(String client, Operation operation, Callable<?> call) {
         return attempt(client, operation, call, failure -> false);
     }
 
-    /** As {@link #record(String, Operation, Callable, Predicate)}, but an exception of the call is only recorded. */
+    /**
+     * Like {@link #record(String, Operation, Callable, Predicate)}, but returns the outcome instead of rethrowing the
+     * call's exception.
+     */
     public Outcome attempt(
             String client, Operation operation, Callable<?> call, Predicate<? super Exception> hadNoEffect) {
         long number = invoke(client, operation);
@@ -117,10 +134,10 @@ public final class History {
     }
 
     /**
-     * A client starts an operation.
+     * Records the start of an operation. End it with {@link #ok}, {@link #fail} or {@link #info}.
      *
-     * @return the number to end it with
-     * @throws IllegalStateException if an operation of the client has not ended, or the history is full
+     * @return the operation's number
+     * @throws IllegalStateException if the client has an operation in progress or the history is full
      */
     public synchronized long invoke(String client, Operation operation) {
         Long running = openNumberByClient.get(client);
@@ -137,34 +154,34 @@ public final class History {
     }
 
     /**
-     * The operation happened.
+     * Records that an operation took effect and returned {@code result}.
      *
-     * @throws IllegalArgumentException if it is not open, or this does not answer it
+     * @throws IllegalArgumentException if the operation is not in progress, or the result has the wrong type for it
      */
     public void ok(long number, Result result) {
         end(number, new Outcome.Ok(result));
     }
 
     /**
-     * The operation certainly had no effect and never will.
+     * Records that an operation did not take effect and never will.
      *
-     * @throws IllegalArgumentException if it is not open
+     * @throws IllegalArgumentException if the operation is not in progress
      */
     public void fail(long number, String reason) {
         end(number, new Outcome.Failed(reason));
     }
 
     /**
-     * Nobody knows whether the operation happens.
+     * Records that the outcome of an operation is unknown, as after a timeout.
      *
-     * @throws IllegalArgumentException if it is not open
+     * @throws IllegalArgumentException if the operation is not in progress
      */
     public void info(long number, String reason) {
         end(number, new Outcome.Unknown(reason));
     }
 
     /**
-     * Something that a node saw, with the node's own instant.
+     * Records an observation from a node, keeping its own timestamp.
      *
      * @throws IllegalStateException if the history is full
      */
@@ -173,20 +190,23 @@ public final class History {
     }
 
     /**
-     * A node is gone, and with it what was live on it.
+     * Records that a node ended, together with all incarnations that were active on it.
      *
-     * @param atNanos when it was told to, rather than when that was noticed, lest an overlap is seen that was none
+     * @param atNanos the time at which the kill or stop began; the later time at which the exit was noticed could
+     *     produce a false overlap
      */
     public void nodeEnded(String node, long atNanos) {
         observed(new Event.NodeEnded(atNanos, node));
     }
 
-    /** From now on every replica has all updates that have ended: reads may be held against that. */
+    /**
+     * Records that the replicas have converged. Reads that start later must see all updates that have completed so far.
+     */
     public synchronized void settled() {
         append(new Event.Settled(nanoClock.getAsLong()), 1);
     }
 
-    /** All that was recorded so far. */
+    /** Returns an immutable snapshot of everything recorded so far. */
     public synchronized Transcript transcript() {
         return new Transcript(events, extent);
     }

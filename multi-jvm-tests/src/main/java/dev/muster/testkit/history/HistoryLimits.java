@@ -1,12 +1,12 @@
 package dev.muster.testkit.history;
 
-/** What a history accepts as a name, a value and a reason, so that its memory has a bound. */
+/** The limits on names, values and reasons that keep the memory of a history bounded. */
 final class HistoryLimits {
-    /** Longest key, name of a client, node or entity, and value, in characters. */
+    /** The maximum length of a key, a value, and the name of a client, node or entity. */
     static final int MAX_NAME_LENGTH = 1_024;
-    /** Longest reason, in characters; the rest is cut off. */
+    /** Longer reasons are truncated. */
     static final int MAX_REASON_LENGTH = 240;
-    /** With as many events as a history can hold, sums of deltas stay within a {@code long}. */
+    /** Small enough that the sum of all deltas in a full history fits in a {@code long}. */
     static final long MAX_DELTA = 1L << 32;
 
     private HistoryLimits() {}

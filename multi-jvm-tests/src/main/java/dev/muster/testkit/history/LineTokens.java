@@ -5,8 +5,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Words of a line, with spaces between. A character that is no visible ASCII, or a percent sign, is a percent sign and
- * the four hexadecimal digits of its UTF-16 code unit; an empty word is a percent sign alone.
+ * Joins and splits the space-separated tokens of a transcript line. A percent sign, or any character that is not
+ * visible ASCII, is escaped as a percent sign followed by the four hexadecimal digits of its UTF-16 code unit. An empty
+ * token is written as a single percent sign.
  */
 final class LineTokens {
     private static final String EMPTY_TOKEN = "%";

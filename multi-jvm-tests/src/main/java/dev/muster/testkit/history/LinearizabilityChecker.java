@@ -3,7 +3,10 @@ package dev.muster.testkit.history;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Holds each object against its {@link SequentialModel}. Objects are judged one by one: linearizability is local. */
+/**
+ * Checks each object against its sequential {@link SequentialModel}. Objects are checked independently, because
+ * linearizability is a local property.
+ */
 final class LinearizabilityChecker {
     private static final int MAX_REPORTED_CALLS = 8;
 

@@ -12,36 +12,38 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches an order of the operations on one object that agrees with real time and with what the object does one
- * operation at a time (Herlihy and Wing 1990).
+ * Searches for an order of the operations on one object that is consistent with both real time and the object's
+ * sequential model (Herlihy and Wing 1990).
  *
- * <p>Wing and Gong, "Testing and Verifying Concurrent Objects" (JPDC 17, 1993): take any operation that started before
- * the first end that is left, apply it to the model, lift both its ends out of the history and go on; when an end is met
- * whose operation was not taken, step back. Lowe, "Testing for Linearizability" (2017): remember each pair of the set of
- * operations taken and the state reached, and do not go on from one that was met before. An operation of unknown outcome
- * has no end: it may be taken at any later time, or stay behind for ever.
+ * <p>The algorithm is from Wing and Gong, "Testing and Verifying Concurrent Objects" (JPDC 17, 1993). It picks any
+ * operation that started before the earliest remaining end, applies it to the model, lifts its start and end out of the
+ * history, and continues. When it reaches the end of an operation that has not been applied, it backtracks. Following
+ * Lowe, "Testing for Linearizability" (2017), it memoizes each pair of applied operations and model state, and never
+ * explores a pair twice. An operation with an unknown outcome has no end, so it may be applied at any later point or
+ * never.
  *
- * <p>The memory has a bound; at it the outcome is that nothing is known. Not thread safe, one use.
+ * <p>The number of memoized states is bounded, and exceeding the bound makes the result inconclusive. An instance
+ * performs one search and is not thread safe.
  */
 final class LinearizationSearch<S> {
 
     /** The result of a search. */
     sealed interface SearchResult {
-        /** There is an order. */
+        /** A linearization exists. */
         record Found() implements SearchResult {}
 
         /**
-         * There is none.
+         * No linearization exists.
          *
-         * @param prefix the longest order found, and then {@code stuck}, which fits nowhere before its end
+         * @param prefix the longest order found before {@code stuck}, the call that could not be applied before its end
          */
         record Impossible(List<RecordedCall> prefix, RecordedCall stuck) implements SearchResult {}
 
-        /** The bound on states was reached. */
+        /** The search exceeded its limit on states. */
         record LimitExceeded() implements SearchResult {}
     }
 
-    /** A start or an end in the doubly linked list of what is left. */
+    /** The start or end of a call, in the doubly linked list of entries that have not been applied. */
     private static final class CallEntry {
         final int index;
         final long atNanos;
@@ -63,12 +65,12 @@ final class LinearizationSearch<S> {
     private record AppliedCall<S>(CallEntry start, S stateBefore) {}
 
     /**
-     * What was taken, without the long run of operations that every order begins with: the bits of a whole history for each
-     * state would be the square of it.
+     * A memoization key. The initial run of applied operations is stored as a length, because a bit set of the whole
+     * history in every key would need quadratic memory.
      *
-     * @param appliedPrefixLength all before this index that were acknowledged are taken
-     * @param appliedAfterPrefix the acknowledged ones that are taken, counted from {@code appliedPrefixLength}
-     * @param appliedUnknown those of unknown outcome that are taken
+     * @param appliedPrefixLength all acknowledged calls before this index are applied
+     * @param appliedAfterPrefix the other applied acknowledged calls, indexed from the end of the prefix
+     * @param appliedUnknown the applied calls with an unknown outcome
      */
     private record SearchState<S>(int appliedPrefixLength, BitSet appliedAfterPrefix, BitSet appliedUnknown, S state) {}
 
@@ -78,7 +80,7 @@ final class LinearizationSearch<S> {
     private final CallEntry head = new CallEntry(-1, Long.MIN_VALUE, null);
     private final Deque<AppliedCall<S>> stack = new ArrayDeque<>();
     private final Set<SearchState<S>> visitedStates = new HashSet<>();
-    /** The operations before this index were acknowledged, the others' outcome is unknown. */
+    /** Calls before this index were acknowledged, and the rest have an unknown outcome. */
     private final int acknowledgedCount;
 
     private final BitSet appliedAcknowledged = new BitSet();
@@ -98,9 +100,9 @@ final class LinearizationSearch<S> {
     }
 
     /**
-     * Searches an order.
+     * Searches for a linearization.
      *
-     * @param calls on one object, in any order; those that failed and reads without an answer are left out
+     * @param calls the calls on one object, in any order; failed calls and reads without a result are ignored
      */
     static <S> SearchResult search(SequentialModel<S> model, List<RecordedCall> calls, int maxStates) {
         List<RecordedCall> relevant = calls.stream()
@@ -119,7 +121,7 @@ final class LinearizationSearch<S> {
         return call.isOk() || (call.mayHaveHappened() && !isRead);
     }
 
-    /** Starts before ends of the same instant: equal instants order nothing. */
+    /** Sorts starts before ends with the same timestamp, so that such calls count as concurrent. */
     private void buildEntryList() {
         List<CallEntry> entries = new ArrayList<>();
         for (int i = 0; i < calls.size(); i++) {
@@ -224,7 +226,7 @@ final class LinearizationSearch<S> {
         }
     }
 
-    /** In the opposite order of lifting, so that each finds its neighbors as it left them. */
+    /** Relinks in the reverse order of lifting, so that each entry's neighbor links are still valid. */
     private void unlift(CallEntry start) {
         if (start.end != null) {
             relink(start.end);

@@ -13,15 +13,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was acknowledged is seen by every later read, as long as nothing may have removed or replaced it.
+ * Checks that every later read sees an acknowledged write, unless something may have removed or overwritten it.
  *
- * <p>For elements of sets this is Jepsen's {@code set-full}: an element is known once its add was acknowledged or a read
- * saw it. A read that starts later and lacks it is <em>stale</em> if a read that ends after it started sees the element,
- * and else the element is <em>lost</em>. Elements that may have been removed are the business of {@link SetReadChecker}.
+ * <p>For set elements this is Jepsen's {@code set-full}. An element is known to exist once its add was acknowledged or
+ * a read returned it. If a later read lacks it, that read is <em>stale</em> if another read that ends after it started
+ * returns the element; otherwise the element is <em>lost</em>. Elements that may have been removed are checked by
+ * {@link SetReadChecker}.
  *
- * <p>For registers, a write is missed by a read whose value can only have been written before it. Whether a miss breaks
- * the promise is {@link Consistency#mustSee}'s to say; where no read had to see what the last ones lack, the check cannot
- * tell late from lost.
+ * <p>For registers, a read misses a write if the value that it returned can only have been written before that write.
+ * {@link Consistency#mustSee} decides whether a miss is a violation. If no read was required to see an element that the
+ * final reads lack, the check cannot distinguish late from lost and is inconclusive.
  */
 final class LostWriteChecker {
     private static final String CHECK_NAME = "no lost acknowledged write";
@@ -87,7 +88,10 @@ final class LostWriteChecker {
         }
     }
 
-    /** A later sighting demands no more than an earlier one of the same client, so the first of each client are enough. */
+    /**
+     * Returns a predicate for the reads that must contain the element. Only each client's first witness matters,
+     * because later ones impose no additional constraint.
+     */
     private Predicate<RecordedCall> mustSeeElement(List<RecordedCall> witnesses, Consistency consistency) {
         Map<String, RecordedCall> firstOfClient = new LinkedHashMap<>();
         witnesses.forEach(call -> firstOfClient.putIfAbsent(call.client(), call));
@@ -132,7 +136,10 @@ final class LostWriteChecker {
         }
     }
 
-    /** The writes of each value, those that ended last first: if any is not surely before something, these are not. */
+    /**
+     * Groups writes by value, with the latest end first. If any write in a group does not precede a call, the first one
+     * does not either.
+     */
     private static Map<String, List<RecordedCall>> groupByValue(List<RecordedCall> writes) {
         Map<String, List<RecordedCall>> byValue = new HashMap<>();
         writes.forEach(write -> byValue.computeIfAbsent(writtenValue(write), unused -> new ArrayList<>())
@@ -144,10 +151,11 @@ final class LostWriteChecker {
     }
 
     /**
-     * The last acknowledged write that the read had to see, if every write of the value read was surely before it.
+     * Returns the last acknowledged write that the read had to see, if all writes of the returned value definitely
+     * preceded it.
      *
-     * @param writes by their starts
-     * @param writesOfValue those of the value read, by their ends, the last first
+     * @param writes all writes, ordered by start time
+     * @param writesOfValue the writes of the returned value, with the latest end first
      */
     private @Nullable RecordedCall findMissedWrite(
             RecordedCall read, List<RecordedCall> writes, List<RecordedCall> writesOfValue, Consistency consistency) {
@@ -161,7 +169,7 @@ final class LostWriteChecker {
         for (int i = countStartedBefore(read, writes) - 1; i >= 0; i--) {
             RecordedCall write = writes.get(i);
             if (!sources.isEmpty() && !sources.get(0).precedes(write)) {
-                return null; // nor does it precede any write that started earlier
+                return null; // It cannot precede any write that started earlier either.
             }
             if (consistency.mustSee(write, read, settledNanos)
                     && sources.stream().allMatch(source -> consistency.mustSee(source, write, settledNanos))) {
@@ -171,7 +179,7 @@ final class LostWriteChecker {
         return null;
     }
 
-    /** How many of the writes, which are sorted by their starts, started before the read did. */
+    /** Counts the writes that started before the read. The list must be sorted by start time. */
     private static int countStartedBefore(RecordedCall read, List<RecordedCall> writes) {
         int low = 0;
         int high = writes.size();

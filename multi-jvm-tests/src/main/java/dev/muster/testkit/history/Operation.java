@@ -8,32 +8,33 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client asks of one object: a counter (starts at 0), a set (starts empty), a register (starts absent), or the
- * stream of messages from a sender to a receiver. An object has one kind; its name is the {@link #key()}.
+ * A client operation on one object, which is identified by its {@link #key()}. An object is a counter (initially 0), a
+ * set (initially empty), a register (initially absent), or the stream of messages from a sender to a receiver. Use each
+ * key for only one kind of object.
  *
- * <p>Keys are 1 to 1024 characters, elements and values at most 1024. Immutable.
+ * <p>Keys have 1 to 1,024 characters, and elements and values at most 1,024. Operations are immutable.
  */
 public sealed interface Operation extends Serializable {
 
-    /** The name of the object. */
+    /** Returns the name of the object that this operation targets. */
     String key();
 
-    /** The operation in words, as the text form and the evidence of a verdict have it. */
+    /** Returns the tokens that represent this operation in a transcript's text and in the evidence of a verdict. */
     List<String> words();
 
     /**
-     * The result that a returned value stands for: a {@link Number} for a counter's read, a {@link Collection} for a
-     * set's, null, an {@link Optional} or any value for a register's, a {@link Boolean} for a compare-and-set; the
-     * others have no result but that they were done, whatever was returned. Elements and values count by their
-     * {@code toString}.
+     * Converts the value that a call returned into a {@link Result}. A counter read expects a {@link Number}, a set
+     * read a {@link Collection}, and a compare-and-set a {@link Boolean}. A register read accepts null, an
+     * {@link Optional} or any other value. All other operations ignore the value and return {@link Result.Done}.
+     * Elements and values are converted with {@code toString}.
      *
-     * @throws IllegalArgumentException if the value is of another type
+     * @throws IllegalArgumentException if the value has the wrong type
      */
     default Result answer(@Nullable Object value) {
         return new Result.Done();
     }
 
-    /** Whether a result of this kind answers the operation. */
+    /** Returns whether {@code result} has the right type for this operation. */
     default boolean isAnsweredBy(Result result) {
         return result instanceof Result.Done;
     }
@@ -41,9 +42,10 @@ public sealed interface Operation extends Serializable {
     /**
      * Adds to a counter.
      *
-     * @param delta -2^32 to 2^32
+     * @param delta the amount to add, from -2^32 to 2^32
      */
     record CounterAdd(String key, long delta) implements Operation {
+        /** Creates the operation, validating the length of the key and the range of the delta. */
         public CounterAdd {
             HistoryLimits.requireName("key", key);
             if (delta > HistoryLimits.MAX_DELTA || delta < -HistoryLimits.MAX_DELTA) {
@@ -59,6 +61,7 @@ public sealed interface Operation extends Serializable {
 
     /** Reads a counter. */
     record CounterRead(String key) implements Operation {
+        /** Creates the operation, validating the length of the key. */
         public CounterRead {
             HistoryLimits.requireName("key", key);
         }
@@ -84,6 +87,7 @@ public sealed interface Operation extends Serializable {
 
     /** Adds an element to a set. */
     record SetAdd(String key, String element) implements Operation {
+        /** Creates the operation, validating the lengths of the key and the element. */
         public SetAdd {
             HistoryLimits.requireName("key", key);
             HistoryLimits.requireValue("element", element);
@@ -95,8 +99,9 @@ public sealed interface Operation extends Serializable {
         }
     }
 
-    /** Removes an element from a set: of an observed-remove set, the adds that the replica has seen. */
+    /** Removes an element from a set. In an observed-remove set, it removes only the adds that the replica has seen. */
     record SetRemove(String key, String element) implements Operation {
+        /** Creates the operation, validating the lengths of the key and the element. */
         public SetRemove {
             HistoryLimits.requireName("key", key);
             HistoryLimits.requireValue("element", element);
@@ -108,8 +113,9 @@ public sealed interface Operation extends Serializable {
         }
     }
 
-    /** Reads all of a set. */
+    /** Reads all elements of a set. */
     record SetRead(String key) implements Operation {
+        /** Creates the operation, validating the length of the key. */
         public SetRead {
             HistoryLimits.requireName("key", key);
         }
@@ -137,6 +143,7 @@ public sealed interface Operation extends Serializable {
 
     /** Writes a register. */
     record RegisterWrite(String key, String value) implements Operation {
+        /** Creates the operation, validating the lengths of the key and the value. */
         public RegisterWrite {
             HistoryLimits.requireName("key", key);
             HistoryLimits.requireValue("value", value);
@@ -150,6 +157,7 @@ public sealed interface Operation extends Serializable {
 
     /** Reads a register. */
     record RegisterRead(String key) implements Operation {
+        /** Creates the operation, validating the length of the key. */
         public RegisterRead {
             HistoryLimits.requireName("key", key);
         }
@@ -172,11 +180,12 @@ public sealed interface Operation extends Serializable {
     }
 
     /**
-     * Writes a register if it holds what is expected.
+     * Sets a register to {@code next} if it holds the expected value.
      *
-     * @param expected null if the register must be absent
+     * @param expected the expected value, or null if the register must be absent
      */
     record CompareAndSet(String key, @Nullable String expected, String next) implements Operation {
+        /** Creates the operation, validating the lengths of the key and the values. */
         public CompareAndSet {
             HistoryLimits.requireName("key", key);
             HistoryLimits.requireValue("expected", expected == null ? "" : expected);
@@ -203,11 +212,13 @@ public sealed interface Operation extends Serializable {
     }
 
     /**
-     * Sends one message. It is ok when the receiver has acknowledged it, not when it has left.
+     * Sends one message. Record it as ok only when the receiver has acknowledged it, not when it has been sent. Its key
+     * is the receiver.
      *
-     * @param sequence the sender's own count of its messages to this receiver
+     * @param sequence the sender's sequence number for messages to this receiver
      */
     record Send(String sender, String receiver, long sequence) implements Operation {
+        /** Creates the operation, validating the lengths of the names. */
         public Send {
             HistoryLimits.requireName("sender", sender);
             HistoryLimits.requireName("receiver", receiver);

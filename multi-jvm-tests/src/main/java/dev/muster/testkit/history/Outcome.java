@@ -3,13 +3,16 @@ package dev.muster.testkit.history;
 import java.io.Serializable;
 import java.util.List;
 
-/** How an operation ended, as far as its client knows. Jepsen's {@code :ok}, {@code :fail} and {@code :info}. */
+/**
+ * The outcome of an operation as its client observed it. The three cases correspond to Jepsen's {@code :ok},
+ * {@code :fail} and {@code :info}.
+ */
 public sealed interface Outcome extends Serializable {
 
-    /** The outcome in words, as the text form and the evidence of a verdict have it. */
+    /** Returns the tokens that represent this outcome in the evidence of a verdict. */
     List<String> words();
 
-    /** It happened, once, between its start and its end. */
+    /** The operation took effect exactly once, between its start and its end. */
     record Ok(Result result) implements Outcome {
         @Override
         public List<String> words() {
@@ -18,11 +21,12 @@ public sealed interface Outcome extends Serializable {
     }
 
     /**
-     * It certainly had no effect, and never will.
+     * The operation did not take effect and never will.
      *
-     * @param why at most 240 characters, the rest is cut off
+     * @param why the reason, truncated to 240 characters
      */
     record Failed(String why) implements Outcome {
+        /** Creates the outcome, truncating the reason if necessary. */
         public Failed {
             why = HistoryLimits.truncateReason(why);
         }
@@ -34,11 +38,12 @@ public sealed interface Outcome extends Serializable {
     }
 
     /**
-     * Nobody knows: it may take effect at any time after its start, or never.
+     * The operation may take effect at any time after its start, or never.
      *
-     * @param why at most 240 characters, the rest is cut off
+     * @param why the reason, truncated to 240 characters
      */
     record Unknown(String why) implements Outcome {
+        /** Creates the outcome, truncating the reason if necessary. */
         public Unknown {
             why = HistoryLimits.truncateReason(why);
         }

@@ -1,10 +1,10 @@
 package dev.muster.testkit.history;
 
 /**
- * One operation from its start to what its client knows of its end.
+ * One operation in a history, from its invocation to the outcome that its client observed.
  *
- * @param number the history's number of the call, unique in it
- * @param endedNanos {@link #NEVER} unless the outcome is known: what is not known may still happen
+ * @param number the call's unique number within the history
+ * @param endedNanos {@link #NEVER} if the outcome is unknown, because the operation may still take effect
  */
 record RecordedCall(
         long number, String client, Operation operation, long invokedNanos, long endedNanos, Outcome outcome) {
@@ -15,12 +15,12 @@ record RecordedCall(
         return outcome instanceof Outcome.Ok;
     }
 
-    /** Whether it took effect or may have. */
+    /** Returns whether the operation took effect or has an unknown outcome. */
     boolean mayHaveHappened() {
         return !(outcome instanceof Outcome.Failed);
     }
 
-    /** Real-time order: this had ended when the other started. Equal instants order nothing. */
+    /** Returns whether this call ended before {@code other} started. Calls with equal timestamps are concurrent. */
     boolean precedes(RecordedCall other) {
         return endedNanos < other.invokedNanos;
     }
@@ -32,7 +32,7 @@ record RecordedCall(
         throw new AssertionError("no result: " + this);
     }
 
-    /** {@code #17 c1 set-add s x (120..180 ns) ok done}. */
+    /** Returns a line such as {@code #17 c1 set-add s x (120..180 ns) ok done}. */
     @Override
     public String toString() {
         return "#" + number + " " + client + " " + String.join(" ", operation.words()) + " (" + invokedNanos + ".."

@@ -3,26 +3,29 @@ package dev.muster.testkit.history;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The verdicts of several checks on one history. Immutable. */
+/**
+ * The verdicts of several checks on one history, as returned by {@link Checks#all(Transcript)}. Reports are immutable.
+ */
 public record Report(List<Verdict> verdicts) {
+    /** Creates a report with an immutable copy of {@code verdicts}. */
     public Report {
         verdicts = List.copyOf(verdicts);
     }
 
-    /** Whether every check says valid; unknown is not. */
+    /** Returns whether every verdict is {@link Verdict.Valid}. An unknown verdict does not count as valid. */
     public boolean isValid() {
         return verdicts.stream().allMatch(verdict -> verdict instanceof Verdict.Valid);
     }
 
-    /** All verdicts, one or more lines each. */
+    /** Returns a human-readable description of all verdicts, with one or more lines for each. */
     public String describe() {
         return verdicts.stream().map(Verdict::describe).collect(Collectors.joining("\n"));
     }
 
     /**
-     * Fails unless every check says valid.
+     * Asserts that every verdict is valid.
      *
-     * @throws AssertionError with every verdict
+     * @throws AssertionError if one is not; the message includes all verdicts
      */
     public void requireValid() {
         if (!isValid()) {

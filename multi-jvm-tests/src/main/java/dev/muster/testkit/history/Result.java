@@ -8,13 +8,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What an operation that happened has answered. Immutable. */
+/** The immutable result of a successful operation. */
 public sealed interface Result extends Serializable {
 
-    /** The result in words, as the text form and the evidence of a verdict have it. */
+    /** Returns the tokens that represent this result in a transcript's text and in the evidence of a verdict. */
     List<String> words();
 
-    /** An update was done. */
+    /** The result of an update that returns no value. */
     record Done() implements Result {
         @Override
         public List<String> words() {
@@ -22,7 +22,7 @@ public sealed interface Result extends Serializable {
         }
     }
 
-    /** The value of a counter. */
+    /** The value that a counter read returned. */
     record Count(long value) implements Result {
         @Override
         public List<String> words() {
@@ -31,11 +31,12 @@ public sealed interface Result extends Serializable {
     }
 
     /**
-     * The elements of a set.
+     * The elements that a set read returned.
      *
-     * @param elements each at most 1024 characters; copied
+     * @param elements the elements, each at most 1,024 characters long
      */
     record Elements(SortedSet<String> elements) implements Result {
+        /** Creates the result with an immutable copy of {@code elements}. */
         public Elements {
             elements.forEach(element -> HistoryLimits.requireValue("element", element));
             elements = Collections.unmodifiableSortedSet(new TreeSet<>(elements));
@@ -51,11 +52,12 @@ public sealed interface Result extends Serializable {
     }
 
     /**
-     * The value of a register.
+     * The value that a register read returned.
      *
-     * @param value null if the register is absent
+     * @param value the value, or null if the register is absent
      */
     record Value(@Nullable String value) implements Result {
+        /** Creates the result. The value must have at most 1,024 characters. */
         public Value {
             HistoryLimits.requireValue("value", value == null ? "" : value);
         }
@@ -66,7 +68,7 @@ public sealed interface Result extends Serializable {
         }
     }
 
-    /** A compare-and-set has found what it expected, and written. */
+    /** A compare-and-set found the expected value and wrote the new one. */
     record Swapped() implements Result {
         @Override
         public List<String> words() {
@@ -74,7 +76,7 @@ public sealed interface Result extends Serializable {
         }
     }
 
-    /** A compare-and-set has found something else, and written nothing. */
+    /** A compare-and-set found a different value and wrote nothing. */
     record Mismatch() implements Result {
         @Override
         public List<String> words() {

@@ -10,11 +10,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * At each receiver the messages of each sender arrive in the order in which they were sent, none twice, and none is
- * missing without its sender knowing.
+ * Checks that each receiver gets each sender's messages in order, without forbidden duplicates, and without losses that
+ * the sender was not notified of.
  *
- * <p>This is Jepsen's {@code kafka} check for one log per pair: lost, duplicate and out of order messages. Arrivals are
- * ordered by their instants, so a receiver may move from node to node of one machine.
+ * <p>This is Jepsen's {@code kafka} check for lost, duplicate and reordered messages, with one log per sender and
+ * receiver. Arrivals are ordered by timestamp, so a receiver may move between nodes on the same machine.
  */
 final class SenderOrderChecker {
     private static final String CHECK_NAME = "order per sender";
@@ -93,7 +93,7 @@ final class SenderOrderChecker {
         }
     }
 
-    /** Without records of what was sent, nobody has reported a failure either. */
+    /** Used when no sends were recorded. No failures were reported in that case, so every gap is a violation. */
     private void checkGaps(SenderReceiver pair, SortedSet<Long> arrived) {
         long expected = arrived.first();
         for (long sequence : arrived) {

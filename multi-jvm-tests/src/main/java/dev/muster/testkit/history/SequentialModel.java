@@ -6,22 +6,23 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one object does if operations come one at a time.
+ * The sequential specification of an object: its behavior when operations run one at a time.
  *
- * @param <S> its state: immutable, with equality
+ * @param <S> the type of its state, which must be immutable and implement {@code equals}
  */
 sealed interface SequentialModel<S> {
 
     S initialState();
 
     /**
-     * The state after an operation, if the operation can give the result there.
+     * Returns the state after the operation, or empty if the operation cannot produce {@code result} in this state.
      *
-     * @param result null if not known: any result will do, but one without effect need not be tried
+     * @param result the observed result, or null if it is unknown. Any result is then allowed, but one without an
+     *     effect need not be considered
      */
     Optional<S> apply(S state, Operation operation, @Nullable Result result);
 
-    /** A register, absent at first. */
+    /** A register that is initially absent. */
     record RegisterModel() implements SequentialModel<Optional<String>> {
         @Override
         public Optional<String> initialState() {
@@ -46,7 +47,7 @@ sealed interface SequentialModel<S> {
         }
     }
 
-    /** A counter, 0 at first. */
+    /** A counter that starts at 0. */
     record CounterModel() implements SequentialModel<Long> {
         @Override
         public Long initialState() {
@@ -62,7 +63,7 @@ sealed interface SequentialModel<S> {
         }
     }
 
-    /** A set, empty at first. */
+    /** A set that is initially empty. */
     record SetModel() implements SequentialModel<SortedSet<String>> {
         @Override
         public SortedSet<String> initialState() {

@@ -6,7 +6,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** All that a history has about one element of one set: what may have changed it, and what every read saw of it. */
+/**
+ * The history of one element of one set: the adds and removes that may have affected it, and the reads that did and did
+ * not return it.
+ */
 record SetElementHistory(
         String key,
         String name,
@@ -15,14 +18,17 @@ record SetElementHistory(
         List<RecordedCall> readsContaining,
         List<RecordedCall> readsMissing) {
 
-    /** The elements of every set. Adds and removes that failed are left out, and so are reads without an answer. */
+    /** Returns the histories of all elements of all sets, ignoring failed updates and reads without a result. */
     static List<SetElementHistory> allFrom(Transcript transcript) {
         List<SetElementHistory> elements = new ArrayList<>();
         transcript.callsBySet().forEach((key, calls) -> elements.addAll(elementsOfSet(key, calls)));
         return elements;
     }
 
-    /** What is certainly in some replica: acknowledged adds and reads that saw it, by their ends. */
+    /**
+     * Returns the calls that prove that some replica held the element, ordered by end time. These are the acknowledged
+     * adds and the reads that returned it.
+     */
     List<RecordedCall> witnessesByEnd() {
         List<RecordedCall> witnesses = new ArrayList<>(readsContaining);
         adds.stream().filter(RecordedCall::isOk).forEach(witnesses::add);
@@ -35,7 +41,7 @@ record SetElementHistory(
                 && returned.elements().contains(name);
     }
 
-    /** Every read, by its end. */
+    /** Returns all reads, ordered by end time. */
     List<RecordedCall> readsByEnd() {
         List<RecordedCall> reads = new ArrayList<>(readsContaining);
         reads.addAll(readsMissing);
@@ -68,7 +74,10 @@ record SetElementHistory(
         return List.copyOf(elements.values());
     }
 
-    /** What is left of all reads; both lists have their order, so that no set has to be asked. */
+    /**
+     * Collects the reads that did not return the element. Both lists have the same order, so one pass suffices and no
+     * set lookups are needed.
+     */
     private void collectMissingReads(List<RecordedCall> reads) {
         int nextIndex = 0;
         for (RecordedCall read : reads) {

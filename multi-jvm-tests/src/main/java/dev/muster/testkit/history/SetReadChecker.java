@@ -6,20 +6,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An element is in a set only by an add, and out of it only by a remove that may have seen the add.
+ * Checks that an element enters a set only through an add, and leaves it only through a remove that may have observed
+ * the add.
  *
- * <p>Jepsen's {@code set-full} extended to removes by the rule of the observed-remove set (Shapiro et al., "A
- * comprehensive study of Convergent and Commutative Replicated Data Types", 2011, section 3.3.5): a remove takes away the
- * adds that its replica has seen, and an add at the same time survives. So for every read and every element:
+ * <p>This extends Jepsen's {@code set-full} to removes, using the rule of the observed-remove set (Shapiro et al., "A
+ * comprehensive study of Convergent and Commutative Replicated Data Types", 2011, section 3.3.5): a remove deletes the
+ * adds that its replica has seen, and a concurrent add survives. For every read and every element:
  *
  * <ul>
- *   <li>present: some add that may have happened is not surely removed, which it is if a remove, or a read that already
- *       lacked the element, had to see the add and had to be seen by the read;
- *   <li>absent: for whatever the read had to see, some remove may have happened that is not entirely before it.
+ *   <li>If the element is present, some possible add must not be definitely removed. An add is definitely removed if a
+ *       remove, or a read that lacked the element, had to see the add and had to be seen by this read.
+ *   <li>If the element is absent, then for every add or earlier sighting that the read had to see, there must be a
+ *       possible remove that did not entirely precede it.
  * </ul>
  *
- * <p>Each element is judged by itself, and each read against facts of real time only. That is sound for every correct
- * set, and is not the whole of linearizability, for which see {@link Checks#linearizable}.
+ * <p>Elements are checked independently, and each read only against real-time order. The check is sound for every
+ * correct set but weaker than linearizability; see {@link Checks#linearizable}.
  */
 final class SetReadChecker {
     private static final String CHECK_NAME = "set";
@@ -44,7 +46,7 @@ final class SetReadChecker {
         return checker.findings.toVerdict();
     }
 
-    /** The first read that is wrong is the evidence: what is wrong later may follow from it. */
+    /** Reports only the first incorrect read, because later violations may be consequences of it. */
     private void checkElement(SetElementHistory element) {
         List<RecordedCall> removalWitnesses = findRemovalWitnesses(element);
         List<RecordedCall> witnesses = element.witnessesByEnd();
@@ -59,7 +61,7 @@ final class SetReadChecker {
         }
     }
 
-    /** What proves for some add that it was taken away, by end. */
+    /** Returns the removes and reads which prove that some add was removed, ordered by end time. */
     private List<RecordedCall> findRemovalWitnesses(SetElementHistory element) {
         List<RecordedCall> removalWitnesses = new ArrayList<>(element.readsMissing());
         element.removes().stream().filter(RecordedCall::isOk).forEach(removalWitnesses::add);
@@ -124,7 +126,7 @@ final class SetReadChecker {
         return null;
     }
 
-    /** The earliest instant at which a remove may have ended that takes away what {@code witness} has added or seen. */
+    /** Returns the earliest end time of a remove that could have deleted what {@code witness} added or read. */
     private long earliestEffectiveRemoveNanos(SetElementHistory element, RecordedCall witness) {
         boolean isRead = witness.operation() instanceof Operation.SetRead;
         if (!isRead || consistency == Consistency.LINEARIZABLE || element.adds().isEmpty()) {

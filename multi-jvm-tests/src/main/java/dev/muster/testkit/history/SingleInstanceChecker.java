@@ -8,24 +8,25 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * At most one incarnation of an entity is live, or the older ones' effects are refused.
+ * Checks that at most one incarnation of an entity is active, or that the side effects of older incarnations are
+ * rejected.
  *
- * <p>Intervals from activation to deactivation, or to the end of the node, must not overlap. Where two that overlap have
- * different epochs, a fence is taken to stand between them, and the check is that it holds: no effect that an
- * incarnation began after the activation of a newer one was accepted (Kleppmann, "How to do distributed locking", 2016;
- * Jepsen's etcd 3.4.3 shows why a lock alone does not do). An effect begun before and accepted after proves nothing, as
- * the store may have taken it before.
+ * <p>The intervals from activation to deactivation, or to the end of the node, must not overlap. Two overlapping
+ * incarnations with different epochs are assumed to be fenced, and the check then verifies the fence: no side effect
+ * that an incarnation began after a newer one was activated may be accepted (Kleppmann, "How to do distributed
+ * locking", 2016; Jepsen's analysis of etcd 3.4.3 shows why a lock alone is not enough). A side effect that began
+ * before the activation and was acknowledged after it proves nothing, because the store may have applied it earlier.
  */
 final class SingleInstanceChecker {
     private static final String CHECK_NAME = "single instance";
 
-    /** An incarnation and its life. */
+    /** The time during which one incarnation was active. */
     private record ActiveInterval(Event.Activated start, long endNanos) {
         boolean isActiveAt(long nanos) {
             return endNanos > nanos;
         }
 
-        /** Whether an epoch tells them apart. */
+        /** Returns whether both incarnations have epochs and the epochs differ. */
         boolean isFencedFrom(ActiveInterval other) {
             Long epoch = start.epoch();
             Long otherEpoch = other.start.epoch();

@@ -6,8 +6,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Which sums the subsets of some deltas have. Exact at once when all deltas are equal; else exact up to a bound on the
- * sums that are kept, beyond which only the range from all negative to all positive deltas is known.
+ * Decides whether some subset of a list of deltas has a given sum. The result is immediate and exact if all deltas are
+ * equal. Otherwise it is exact up to a limit on the number of distinct sums, beyond which only the range is checked.
  */
 final class SubsetSums {
     private static final int MAX_SUMS = 20_000;
@@ -15,7 +15,7 @@ final class SubsetSums {
     enum Reachability {
         REACHABLE,
         UNREACHABLE,
-        /** Within the range, and there are too many sums to tell. */
+        /** The target is within the range, but there are too many sums for an exact result. */
         IN_RANGE
     }
 
@@ -38,7 +38,7 @@ final class SubsetSums {
         if (counts.isEmpty()) {
             return Reachability.REACHABLE;
         }
-        // In range and of one sign, so a multiple is one of at most as many as there are.
+        // The target is in range and all deltas are equal, so any multiple of the delta is reachable.
         if (counts.size() == 1) {
             return target % counts.keySet().iterator().next() == 0 ? Reachability.REACHABLE : Reachability.UNREACHABLE;
         }

@@ -10,38 +10,45 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What was recorded up to some moment: the input of the checks. Immutable.
+ * An immutable snapshot of a {@link History}, and the input of {@link Checks}.
  *
- * @param events in the order in which they were recorded; instants of observations need not rise
+ * @param events the events in recording order; the timestamps of observations need not be ascending
+ * @param extent whether the transcript is complete
  */
 public record Transcript(List<Event> events, Extent extent) {
 
     /**
-     * Checks that starts and ends pair.
+     * Creates a transcript and validates that starts and ends are paired.
      *
-     * @throws IllegalArgumentException if a number starts twice, ends without a start or twice, or has a wrong result
+     * @throws IllegalArgumentException if an operation starts twice, ends twice, ends without a start or before it, or
+     *     has a result of the wrong type
      */
     public Transcript {
         events = List.copyOf(events);
         requirePaired(events);
     }
 
-    /** One line per event, each ended by a line feed, between a first line with the version and a last with the count. */
+    /**
+     * Returns the transcript as text: a header with the format version, one line per event, and a trailer with the
+     * event count. Every line ends with a line feed.
+     */
     public String text() {
         return TranscriptFormat.format(this);
     }
 
     /**
-     * The inverse of {@link #text()}. Text without its last line was cut off and gives a truncated transcript.
+     * Parses the output of {@link #text()}. Text without the trailer yields a truncated transcript.
      *
-     * @throws IllegalArgumentException if the text is not a history's; the message has the line
+     * @throws IllegalArgumentException if the text is malformed; the message identifies the line
      */
     public static Transcript parse(String text) {
         return TranscriptFormat.parse(text);
     }
 
     /**
-     * The part that concerns some objects: operations by key, activations and effects by entity, deliveries by receiver.
+     * Returns the part of this transcript that concerns the selected objects. The filter is applied to the key of
+     * operations, the entity of activations and side effects, and the receiver of deliveries. Node ends and convergence
+     * markers are always kept.
      */
     public Transcript only(Predicate<String> keyFilter) {
         Set<Long> numbers = new HashSet<>();
@@ -54,7 +61,7 @@ public record Transcript(List<Event> events, Extent extent) {
         return new Transcript(kept, extent);
     }
 
-    /** Every operation, by the order in which they were started. */
+    /** Returns all operations in the order in which they started. */
     List<RecordedCall> calls() {
         Map<Long, RecordedCall> calls = new LinkedHashMap<>();
         for (Event event : events) {
@@ -84,7 +91,7 @@ public record Transcript(List<Event> events, Extent extent) {
                 || operation instanceof Operation.SetRead);
     }
 
-    /** The operations of the given kinds, in lists by key; keys and calls by the order in which they were started. */
+    /** Groups the matching operations by key. Keys and calls are in the order in which they started. */
     private Map<String, List<RecordedCall>> callsByKey(Predicate<Operation> kinds) {
         Map<String, List<RecordedCall>> byKey = new LinkedHashMap<>();
         for (RecordedCall call : calls()) {
@@ -96,7 +103,7 @@ public record Transcript(List<Event> events, Extent extent) {
         return byKey;
     }
 
-    /** Observations of one kind, by instant; those of one instant as recorded. */
+    /** Returns the observations of one type, ordered by timestamp and then by recording order. */
     <O extends Event.Observation> List<O> observations(Class<O> kind) {
         return events.stream()
                 .flatMap(event -> kind.isInstance(event) ? Stream.of(kind.cast(event)) : Stream.<O>empty())
@@ -104,7 +111,7 @@ public record Transcript(List<Event> events, Extent extent) {
                 .toList();
     }
 
-    /** When replicas had settled, rising. */
+    /** Returns the times at which the replicas converged, in ascending order. */
     List<Long> settledNanos() {
         return observations(Event.Settled.class).stream().map(Event::atNanos).toList();
     }

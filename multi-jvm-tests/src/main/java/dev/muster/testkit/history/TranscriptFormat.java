@@ -6,14 +6,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The text of a transcript: a line per event that starts with its instant and its kind.
+ * The text format of a transcript. Each event is one line that starts with its timestamp and kind:
  *
  * <pre>
- *   muster-history 1
- *   1200 invoke 17 c1 set-add cart pear
- *   1950 ok 17 done
- *   2000 activated n2 cart i4 7
- *   end 3 complete
+ * muster-history 1
+ * 1200 invoke 17 c1 set-add cart pear
+ * 1950 ok 17 done
+ * 2000 activated n2 cart i4 7
+ * end 3 complete
  * </pre>
  */
 final class TranscriptFormat {
@@ -73,7 +73,7 @@ final class TranscriptFormat {
                 "the last line must be \"end " + events + " complete\" or \"... truncated\", was \"" + line + "\"");
     }
 
-    /** Null for a last line that was cut off in the middle. */
+    /** Parses one event. Returns null if the last line is malformed, which means that the text was cut off. */
     private static @Nullable Event parseLine(int index, String line, int lineCount) {
         try {
             LineTokens tokens = LineTokens.split(line);

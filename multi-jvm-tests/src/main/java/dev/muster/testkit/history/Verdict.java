@@ -2,19 +2,19 @@ package dev.muster.testkit.history;
 
 import java.util.List;
 
-/** What one check says about one history. Immutable. */
+/** The immutable result of one check on one history. */
 public sealed interface Verdict {
 
-    /** The name of the check. */
+    /** Returns the name of the check. */
     String check();
 
-    /** The verdict in one or more lines, for a person. */
+    /** Returns a human-readable description, in one or more lines. */
     String describe();
 
     /**
-     * Fails unless the verdict is {@link Valid}: what could not be decided is no success.
+     * Asserts that this verdict is {@link Valid}. An inconclusive check does not count as a success.
      *
-     * @throws AssertionError with the verdict
+     * @throws AssertionError with the description of this verdict, if it is not valid
      */
     default void requireValid() {
         if (!(this instanceof Valid)) {
@@ -23,11 +23,12 @@ public sealed interface Verdict {
     }
 
     /**
-     * A correct system could have given this history.
+     * A correct system could have produced the history.
      *
-     * @param remarks what was looked at, and what was tolerated
+     * @param remarks what the check examined and which anomalies it tolerated
      */
     record Valid(String check, List<String> remarks) implements Verdict {
+        /** Creates the verdict with an immutable copy of {@code remarks}. */
         public Valid {
             remarks = List.copyOf(remarks);
         }
@@ -39,11 +40,12 @@ public sealed interface Verdict {
     }
 
     /**
-     * No correct system could have.
+     * No correct system could have produced the history.
      *
      * @param evidence one sentence per finding, at least one
      */
     record Violation(String check, List<String> evidence) implements Verdict {
+        /** Creates the verdict with an immutable copy of {@code evidence}, which must not be empty. */
         public Violation {
             evidence = List.copyOf(evidence);
             if (evidence.isEmpty()) {
@@ -57,7 +59,7 @@ public sealed interface Verdict {
         }
     }
 
-    /** The check could not decide. */
+    /** The check was inconclusive, for example because the history was truncated or a search limit was reached. */
     record Unknown(String check, String reason) implements Verdict {
         @Override
         public String describe() {

@@ -11,26 +11,26 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * Where this machine lets us make control groups that bound processor time, and how it wants the bound written.
+ * Locates the Linux cgroup CPU controller under which this user may create groups, and writes quotas in its format.
  *
  * <p>Linux has two interfaces, documented in the kernel's {@code scheduler/sched-bwc.rst} (version 1) and
- * {@code admin-guide/cgroup-v2.rst}. Both give a group a quota of time in every period.
+ * {@code admin-guide/cgroup-v2.rst}. Both give a group a quota of CPU time in every period.
  *
- * @param version which interface
- * @param parent the group under which groups can be made
+ * @param version the cgroup interface
+ * @param parent the group under which new groups can be created
  */
 record CpuController(CgroupVersion version, Path parent) {
     private static final Duration PERIOD = Duration.ofMillis(100);
-    /** Before these fields of a line in mountinfo: ids, device, root, mount point, options. */
+    /** A line of mountinfo starts with two ids, the device, the root, the mount point and the options. */
     private static final int MOUNT_ROOT_FIELD = 3;
 
     private static final int MOUNT_POINT_FIELD = 4;
 
-    /** The two interfaces. */
+    /** The cgroup interface version. */
     enum CgroupVersion {
         /** One hierarchy per controller. */
         V1,
-        /** One hierarchy for all; a group's controllers are enabled by its parent. */
+        /** A single hierarchy, in which a group's controllers are enabled by its parent. */
         V2
     }
 
@@ -48,7 +48,7 @@ record CpuController(CgroupVersion version, Path parent) {
                     Path.of(fields.get(MOUNT_POINT_FIELD).replace("\\040", " "))));
         }
 
-        /** The folder of a group; in a container the path may begin above what is mounted. */
+        /** Returns the directory of a group. In a container, the group's path may start above the mounted root. */
         Path directoryOf(String group) {
             String relativePath = group.startsWith(root) ? group.substring(root.length()) : "";
             return mountPoint.resolve(relativePath.startsWith("/") ? relativePath.substring(1) : relativePath);
@@ -56,10 +56,10 @@ record CpuController(CgroupVersion version, Path parent) {
     }
 
     /**
-     * The controller that the process described in {@code procSelf} may use for its children.
+     * Finds the controller that the process described by {@code procSelf} can use for its children.
      *
-     * @param procSelf {@code /proc/self}, or a copy
-     * @throws org.opentest4j.TestAbortedException if there is none; says why
+     * @param procSelf {@code /proc/self}, or a copy of it
+     * @throws org.opentest4j.TestAbortedException if there is no usable controller
      */
     static CpuController find(Path procSelf) {
         List<Mount> mounts = readLinesOrEmpty(procSelf.resolve("mountinfo")).stream()
@@ -83,7 +83,7 @@ record CpuController(CgroupVersion version, Path parent) {
                 .map(directory -> new CpuController(CgroupVersion.V1, directory));
     }
 
-    /** The nearest group at or above our own that enables the controller for its children. */
+    /** Finds the nearest group, at or above this process's own, that enables the CPU controller for its children. */
     private static Optional<CpuController> findV2(List<Mount> mounts, List<String> groups) {
         return mounts.stream()
                 .filter(mount -> mount.type().equals("cgroup2"))
@@ -105,7 +105,7 @@ record CpuController(CgroupVersion version, Path parent) {
         return Files.isDirectory(directory) && Files.isWritable(directory);
     }
 
-    /** A line is {@code id:controllers:path}; version 2 has no controllers there. */
+    /** Each line has the form {@code id:controllers:path}. In version 2, the list of controllers is empty. */
     private static Optional<String> groupOf(String controller, List<String> groups) {
         return groups.stream()
                 .map(line -> line.split(":", 3))
@@ -123,7 +123,7 @@ record CpuController(CgroupVersion version, Path parent) {
         }
     }
 
-    /** Bounds a group to {@code share} of one processor in every period. */
+    /** Limits a group to {@code share} of one processor in every period. */
     void limit(Path group, double share) throws IOException {
         long quota = Math.round(share * periodMicros());
         if (version == CgroupVersion.V1) {
@@ -134,7 +134,6 @@ record CpuController(CgroupVersion version, Path parent) {
         }
     }
 
-    /** Takes the bound back. */
     void removeLimit(Path group) throws IOException {
         if (version == CgroupVersion.V1) {
             Files.writeString(group.resolve("cpu.cfs_quota_us"), "-1");

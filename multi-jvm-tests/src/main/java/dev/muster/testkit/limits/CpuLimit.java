@@ -12,17 +12,19 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * Bounds the processor time of one process by a control group of its own, made at the first use and removed when the
- * process is gone, even if this JVM dies first. Thread safe.
+ * Limits the CPU time of one process with a dedicated control group. The group is created on first use and removed
+ * after the process has exited, even if this JVM dies first. Thread safe.
  *
- * <p>The group is called {@code muster-testkit-<test's pid>-<node's pid>}.
+ * <p>The group is named {@code muster-testkit-<test's pid>-<node's pid>}.
  */
 public final class CpuLimit implements AutoCloseable {
     private static final double MIN_SHARE = 0.01;
     private static final double MAX_SHARE = 64;
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(10);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-    /** A group can be removed when its last process is gone, which takes the kernel a moment. */
+    /**
+     * The script retries because a group can be removed only after the kernel has finished removing its last process.
+     */
     private static final String KILL_AND_REMOVE =
             "kill -KILL \"$1\"; for i in 1 2 3 4 5 6 7 8 9 10; do rmdir \"$2\" && break; sleep 1; done";
 
@@ -38,7 +40,7 @@ public final class CpuLimit implements AutoCloseable {
         this.pid = pid;
     }
 
-    /** The share of one processor that the process may use from now on. */
+    /** Limits the process to {@code share} of one processor, replacing any earlier limit. */
     public synchronized void set(double share) {
         if (!(share >= MIN_SHARE && share <= MAX_SHARE)) {
             throw new IllegalArgumentException("share must be " + MIN_SHARE + " to " + MAX_SHARE + ", was " + share);
@@ -54,7 +56,10 @@ public final class CpuLimit implements AutoCloseable {
         }
     }
 
-    /** Limits the group before the process enters, and gives up for good reasons that are the machine's. */
+    /**
+     * Creates and limits the group before moving the process into it. Aborts the test if the machine does not allow
+     * this.
+     */
     private Group createGroupForProcess(CpuController controller, double share) {
         String groupName = "muster-testkit-" + ProcessHandle.current().pid() + "-" + pid;
         Path directory = controller.parent().resolve(groupName);
@@ -74,17 +79,15 @@ public final class CpuLimit implements AutoCloseable {
         }
     }
 
-    /** The group's folder, if there is a group. */
+    /** Returns the group's directory, or null if there is no group. */
     synchronized @Nullable Path directory() {
         return group == null ? null : group.directory();
     }
 
-    /** Whether a limit holds now. */
     public synchronized boolean isActive() {
         return isActive;
     }
 
-    /** Lets the process use all it gets again. */
     public synchronized void removeLimit() {
         if (group == null) {
             return;
@@ -97,7 +100,7 @@ public final class CpuLimit implements AutoCloseable {
         }
     }
 
-    /** Removes the group; the process must be gone. */
+    /** Removes the group. The process must have exited. */
     @Override
     public synchronized void close() {
         if (group == null) {
@@ -109,7 +112,7 @@ public final class CpuLimit implements AutoCloseable {
         isActive = false;
     }
 
-    /** The kernel says "busy" until the last thread has left. */
+    /** Retries until the timeout, because the kernel reports the group as busy until its last thread has exited. */
     private static void removeGroup(Path directory) {
         long deadlineNanos = System.nanoTime() + REMOVAL_TIMEOUT.toNanos();
         while (true) {

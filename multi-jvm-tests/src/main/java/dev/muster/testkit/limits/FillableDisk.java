@@ -15,17 +15,19 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * A file system of limited size on one folder, which can be filled up and freed; it lies in memory (tmpfs). Make it before
- * the processes that are to use the folder, and close it after them; what was written there is lost then. If this JVM
- * dies, it is taken away, too. Thread safe.
+ * A small in-memory file system (tmpfs), mounted on one directory, that can be filled up and freed again. Create it
+ * before the processes that use the directory and close it after them; its contents are lost on close. It is also
+ * unmounted if this JVM dies. Thread safe.
  *
- * <p>A full file system still has room in the last page (4 KiB) of each file, and for empty files.
+ * <p>A full file system still has room for empty files, and in the last page (4 KiB) of each existing file.
  */
 public final class FillableDisk implements AutoCloseable {
-    /** The size unless another is given: 64 MiB. */
+    /** The default size, 64 MiB. */
     public static final long DEFAULT_BYTES = 64L * 1024 * 1024;
 
-    /** Before the pid of the JVM that mounted it and a number, in the list of mounts. */
+    /**
+     * In the mount table, this prefix is followed by the pid of the JVM that mounted the disk and a sequence number.
+     */
     static final String MOUNT_NAME_PREFIX = "muster_";
 
     private static final long MIN_BYTES = 64 * 1024;
@@ -42,17 +44,17 @@ public final class FillableDisk implements AutoCloseable {
         this.cleanup = cleanup;
     }
 
-    /** As {@link #mount(Path, long)}, of {@link #DEFAULT_BYTES}. */
+    /** Mounts a file system of {@link #DEFAULT_BYTES}. */
     public static FillableDisk mount(Path directory) throws IOException {
         return mount(directory, DEFAULT_BYTES);
     }
 
     /**
-     * Puts a file system of {@code bytes} on {@code directory}, which is made if it is missing.
+     * Mounts a file system on {@code directory}, which is created if necessary.
      *
-     * @param directory must be empty
-     * @param bytes at least 64 KiB
-     * @throws org.opentest4j.TestAbortedException if this user may not mount, or the system has no tmpfs; says why
+     * @param directory the mount point, which must be empty
+     * @param bytes the size, at least 64 KiB
+     * @throws org.opentest4j.TestAbortedException if this user may not mount file systems or the system has no tmpfs
      */
     public static FillableDisk mount(Path directory, long bytes) throws IOException {
         if (bytes < MIN_BYTES) {
@@ -81,12 +83,11 @@ public final class FillableDisk implements AutoCloseable {
         }
     }
 
-    /** The folder it is on. */
     public Path directory() {
         return directory;
     }
 
-    /** Writes until nothing more fits; returns then. Does no harm if it is full already. */
+    /** Writes to a filler file until the disk is full. It is safe to call this on a full disk. */
     public synchronized void fill() {
         try (FileChannel file = FileChannel.open(fillerFile(), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
             writeUntilFull(file, BLOCK_BYTES);
@@ -100,7 +101,7 @@ public final class FillableDisk implements AutoCloseable {
         }
     }
 
-    /** Ends with the error that the file system is full; the caller checks that it is. */
+    /** Writes until the first I/O error. The caller verifies that the disk really is full. */
     private static void writeUntilFull(FileChannel file, int blockBytes) {
         try {
             while (true) {
@@ -114,7 +115,7 @@ public final class FillableDisk implements AutoCloseable {
         }
     }
 
-    /** Gives back all that {@link #fill} took. */
+    /** Frees the space that {@link #fill} used. */
     public synchronized void free() {
         try {
             Files.deleteIfExists(fillerFile());
@@ -127,7 +128,7 @@ public final class FillableDisk implements AutoCloseable {
         return directory.resolve(".muster-filler");
     }
 
-    /** Takes the file system away; a process that has files open there keeps them. */
+    /** Unmounts the file system lazily, so processes keep any files that they have open. */
     @Override
     public synchronized void close() {
         if (isClosed) {

@@ -15,16 +15,17 @@ import java.util.stream.Stream;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Takes away what conductors left that died together with their wills, as in a machine's sudden end of a whole container:
- * control groups, mounts and folders, whose names tell the pid of the JVM that made them. Those of living pids are left alone.
+ * Removes the control groups, mounts and socket directories of test runs that died together with their cleanup scripts,
+ * as when a whole container is killed. Each name contains the pid of the JVM that created it, and resources of running
+ * JVMs are left alone.
  */
 public final class LeftoverCleaner {
-    /** Where sockets go when the usual folder for temporary files has too long a name. */
+    /** The fallback location for sockets when the path of the usual temporary directory is too long. */
     public static final Path SHORT_TEMP_DIRECTORY = Path.of("/tmp");
 
     private static final Path PROC_SELF = Path.of("/proc/self");
     private static final Pattern GROUP_NAME = Pattern.compile("muster-testkit-(\\d+)-(\\d+)");
-    /** What a conductor keeps its sockets in. */
+    /** Matches the directory that holds a conductor's sockets. */
     private static final Pattern SOCKET_DIRECTORY_NAME = Pattern.compile("muster-(\\d+)-.*");
 
     private static final Duration MIN_DIRECTORY_AGE = Duration.ofDays(1);
@@ -51,7 +52,7 @@ public final class LeftoverCleaner {
                 }
             }
         } catch (IOException noSuchList) {
-            return; // a system without it has none of our mounts
+            return; // A system without a mount table has none of our mounts.
         }
     }
 
@@ -69,11 +70,14 @@ public final class LeftoverCleaner {
                 }
             }
         } catch (IOException | DirectoryIteratorException unreadable) {
-            return; // what cannot be listed cannot be swept, and harms nobody
+            return; // Cleanup is best effort, and leftover groups are harmless.
         }
     }
 
-    /** Only old ones: a container that shares the folder for temporary files may count its processes by itself. */
+    /**
+     * Deletes only old directories, because a container that shares the temporary directory may have its own pid
+     * namespace.
+     */
     static void sweepDirectories(Path parent, long cutoffMillis) {
         try (DirectoryStream<Path> directories = Files.newDirectoryStream(parent, "muster-*")) {
             for (Path directory : directories) {
@@ -84,7 +88,7 @@ public final class LeftoverCleaner {
                 }
             }
         } catch (IOException | DirectoryIteratorException unreadable) {
-            return; // what cannot be listed cannot be swept, and harms nobody
+            return; // Cleanup is best effort, and leftover directories are harmless.
         }
     }
 
@@ -98,7 +102,7 @@ public final class LeftoverCleaner {
             }
             Files.deleteIfExists(directory);
         } catch (IOException | DirectoryIteratorException notDeletable) {
-            return; // swept by somebody else, or somebody else's
+            return; // Another process deleted it first, or it belongs to another user.
         }
     }
 
@@ -110,7 +114,10 @@ public final class LeftoverCleaner {
         }
     }
 
-    /** Only the process that the name tells of, and only while it is in the group: its pid may be another's by now. */
+    /**
+     * Kills the process named in the group's name only if it is still in the group, because its pid may have been
+     * reused.
+     */
     private static void killProcessInGroup(Path group, String pid) throws IOException {
         if (Files.readAllLines(group.resolve("cgroup.procs")).contains(pid)) {
             ProcessHandle.of(Long.parseLong(pid)).ifPresent(process -> {
@@ -124,7 +131,7 @@ public final class LeftoverCleaner {
         try {
             Files.deleteIfExists(group);
         } catch (IOException busy) {
-            return; // its process is still ending; the next conductor finds an empty group
+            return; // Its process is still exiting. The next conductor removes the empty group.
         }
     }
 

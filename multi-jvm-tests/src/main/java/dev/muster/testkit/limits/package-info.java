@@ -1,4 +1,4 @@
-/** Bounds on processor time and on a disk, and the sweeping of what they leave behind. */
+/** Limits the CPU time and disk space of nodes, and cleans up the resources that killed test runs leave behind. */
 @NullMarked
 package dev.muster.testkit.limits;
 

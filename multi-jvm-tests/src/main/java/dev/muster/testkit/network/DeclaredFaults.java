@@ -9,21 +9,19 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The kinds of fault that a test says it uses. Kinds that befall nodes and need nothing prepared are free to use.
- *
- * @param kinds what is declared
+ * The kinds of fault that a test declares. Process faults that need no preparation can be used without a declaration.
  */
 public record DeclaredFaults(Set<FaultKind> kinds) {
     public static final DeclaredFaults NONE = new DeclaredFaults(Set.of());
 
     private static final Set<FaultKind> ALWAYS_ALLOWED =
             EnumSet.of(FaultKind.CRASH, FaultKind.RESTART, FaultKind.PAUSE, FaultKind.SLOW);
-    /** What only the simulator can do: it holds every timer and every message. */
+    /** These kinds need control over every timer and message, which only the simulator has. */
     private static final Set<FaultKind> SIMULATOR_ONLY = EnumSet.of(FaultKind.BLOCK, FaultKind.JITTER);
 
     private static final Set<FaultKind> NEED_STARTUP_SUPPORT = EnumSet.of(FaultKind.CLOCK, FaultKind.DISK_FULL);
 
-    /** Copies the kinds into the order of the enum and refuses what real processes cannot do. */
+    /** Copies the kinds in enum order, and rejects those that real processes do not support. */
     public DeclaredFaults {
         EnumSet<FaultKind> sorted = EnumSet.noneOf(FaultKind.class);
         sorted.addAll(kinds);
@@ -40,7 +38,6 @@ public record DeclaredFaults(Set<FaultKind> kinds) {
         return new DeclaredFaults(Set.copyOf(Arrays.asList(kinds)));
     }
 
-    /** These and those. */
     public DeclaredFaults union(DeclaredFaults other) {
         EnumSet<FaultKind> both = EnumSet.noneOf(FaultKind.class);
         both.addAll(kinds);
@@ -48,7 +45,7 @@ public record DeclaredFaults(Set<FaultKind> kinds) {
         return new DeclaredFaults(both);
     }
 
-    /** Those that a network must be able to do. */
+    /** Returns the declared kinds that the network must support. */
     public Set<FaultKind> networkKinds() {
         EnumSet<FaultKind> links = EnumSet.noneOf(FaultKind.class);
         kinds.stream().filter(DeclaredFaults::isNetworkFault).forEach(links::add);
@@ -59,15 +56,15 @@ public record DeclaredFaults(Set<FaultKind> kinds) {
         return kinds.contains(kind);
     }
 
-    /** Whether faults of this kind are on links, so that they need a network to put them on. */
+    /** Returns whether faults of this kind affect links and therefore need a fault-injecting network. */
     public static boolean isNetworkFault(FaultKind kind) {
         return !ALWAYS_ALLOWED.contains(kind) && !SIMULATOR_ONLY.contains(kind) && !NEED_STARTUP_SUPPORT.contains(kind);
     }
 
     /**
-     * Makes sure that a fault of this kind may be used.
+     * Checks that the test may use a fault of this kind.
      *
-     * @throws IllegalStateException if it is not declared; says how to
+     * @throws IllegalStateException if the kind is not declared; the message shows how to declare it
      */
     public void requireDeclared(FaultKind kind) {
         if (SIMULATOR_ONLY.contains(kind)) {

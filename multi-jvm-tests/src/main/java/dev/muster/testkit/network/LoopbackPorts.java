@@ -9,10 +9,10 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Free ports on the loopback address.
+ * Allocates free ports on the loopback address.
  *
- * <p>They lie below the range from which systems take the local ports of outgoing connections, so that nothing takes one
- * between its choice and its use, or while its node is down.
+ * <p>The ports are below the ephemeral range, so an outgoing connection cannot take one before its node binds it or
+ * while its node is down.
  */
 public final class LoopbackPorts {
     public static final String HOST = "127.0.0.1";
@@ -23,7 +23,7 @@ public final class LoopbackPorts {
 
     private final Set<Integer> allocated = new HashSet<>();
 
-    /** A port that nobody listens on now and that this object has not returned before. */
+    /** Returns a port that is currently free and that this allocator has not returned before. */
     public synchronized int next() {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             int port = ThreadLocalRandom.current().nextInt(MIN_PORT, MAX_PORT + 1);

@@ -13,14 +13,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Chooses the network of a test: the most faithful that this machine has and that can do what the test declares. */
+/**
+ * The result of selecting a network for a test: the most realistic mode that is available on this machine and supports
+ * the declared faults.
+ */
 public sealed interface NetworkChoice {
-    /** This one. */
+    /** A suitable network, which is open and which the caller must close. */
     record Selected(FaultyNetwork network) implements NetworkChoice {}
 
-    /** None of them can. */
+    /** No mode is suitable. The map holds the reason for each. */
     record Unavailable(Map<NetworkMode, String> reasons) implements NetworkChoice {
-        /** One sentence with the reason of each. */
+        /** Returns a message that lists the reason for each mode. */
         public String message(Set<FaultKind> kinds) {
             return "no network mode on this machine supports the declared faults " + kinds + ": "
                     + reasons.entrySet().stream()
@@ -29,20 +32,19 @@ public sealed interface NetworkChoice {
         }
     }
 
-    /** The networks of this machine. */
+    /** Opens the networks that this machine offers. */
     interface NetworkProvider {
-        /** Why it has no network of this mode; empty if it has. */
+        /** Returns why the mode is unavailable, or empty if it is available. */
         Optional<String> unavailableReason(NetworkMode mode);
 
-        /** One of that mode. */
         FaultyNetwork open(NetworkMode mode) throws IOException;
     }
 
     /**
-     * Opens the first of all modes that can do all of {@code kinds}.
+     * Opens the first network, in order of realism, that supports all of {@code kinds}.
      *
-     * @param candidates the modes that are wanted, each at most once
-     * @param kinds the kinds of faults on links that are needed
+     * @param candidates the modes that may be used
+     * @param kinds the required kinds of network fault
      */
     static NetworkChoice select(List<NetworkMode> candidates, Set<FaultKind> kinds, NetworkProvider provider) {
         Map<NetworkMode, String> reasons = new EnumMap<>(NetworkMode.class);
@@ -68,7 +70,7 @@ public sealed interface NetworkChoice {
         return new Unavailable(reasons);
     }
 
-    /** The first of the kinds that the network cannot do, with its reason. */
+    /** Returns the reason for the first kind that the network does not support, if any. */
     private static Optional<String> findUnsupportedReason(FaultyNetwork network, Set<FaultKind> kinds) {
         for (FaultKind kind : kinds) {
             Optional<String> reason = network.cannot(kind);
@@ -80,11 +82,11 @@ public sealed interface NetworkChoice {
     }
 
     /**
-     * The modes that a test allows and the user asks for.
+     * Returns the modes that the test allows and the user requests.
      *
-     * @param allowed by the test; empty for any
-     * @param requested {@code auto}, or the name of a mode in any case
-     * @throws IllegalArgumentException if the wish is neither
+     * @param allowed the modes that the test allows, or an empty list for all
+     * @param requested {@code auto} or the name of a mode, ignoring case
+     * @throws IllegalArgumentException if {@code requested} is neither
      */
     static List<NetworkMode> candidateModes(List<NetworkMode> allowed, String requested) {
         List<NetworkMode> possible = allowed.isEmpty() ? List.of(NetworkMode.values()) : allowed;
@@ -100,12 +102,12 @@ public sealed interface NetworkChoice {
         return possible.contains(requestedMode) ? List.of(requestedMode) : List.of();
     }
 
-    /** As on the command line: the name in lower case. */
+    /** Returns the mode as it is written on the command line. */
     static String optionValue(NetworkMode mode) {
         return mode.name().toLowerCase(Locale.ROOT);
     }
 
-    /** For people. */
+    /** Returns a human-readable name for the mode. */
     static String describe(NetworkMode mode) {
         return switch (mode) {
             case NAMESPACES -> "network namespaces";

@@ -11,18 +11,20 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Where the nodes of a cluster live: on plain loopback, or in a network with faults. Thread safe. */
+/**
+ * Assigns each node of a cluster its address, either on plain loopback or in a fault-injecting network. Thread safe.
+ */
 public final class NodeAttachments {
     private final @Nullable FaultyNetwork network;
     private final LoopbackPorts ports = new LoopbackPorts();
     private final TreeMap<String, Attachment> byNode = new TreeMap<>();
 
-    /** Places in {@code network}, or, without one, on plain loopback. */
+    /** Attaches nodes to {@code network}, or to plain loopback if it is null. */
     public NodeAttachments(@Nullable FaultyNetwork network) {
         this.network = network;
     }
 
-    /** The node's place, the same whenever it is asked for. */
+    /** Returns the node's attachment, which is created on the first call and never changes. */
     public synchronized Attachment getOrAttach(String node) {
         Attachment existing = byNode.get(node);
         if (existing != null) {
@@ -46,12 +48,12 @@ public final class NodeAttachments {
         }
     }
 
-    /** The names of all nodes that have a place, in order. */
+    /** Returns the sorted names of all attached nodes. */
     public synchronized List<String> nodeNames() {
         return List.copyOf(byNode.keySet());
     }
 
-    /** What a node must be told to live at its place; the flags of one JVM. */
+    /** Returns the JVM options that make a node use its attachment. */
     public List<String> jvmFlags(String node) {
         if (network == null) {
             return List.of();
@@ -64,23 +66,23 @@ public final class NodeAttachments {
         Attachment attachment = getOrAttach(node);
         flags.add("-Dmuster.bind-host=" + attachment.bindHost());
         flags.add("-Dmuster.bind-port=" + attachment.bindPort());
-        // rules tell by the source address who sends
+        // The network's rules identify the sender by its source address.
         flags.add("-Dpekko.remote.artery.advanced.tcp.outbound-client-hostname=" + attachment.host());
         if (network.mode() == NetworkMode.NAMESPACES) {
-            // its addresses are not loopback, but lead nowhere else
+            // Namespace addresses are not loopback, but they are unreachable from other machines.
             flags.add("-Dmuster.insecure=true");
         }
         return flags;
     }
 
-    /** The node can be called from now on. */
+    /** Notifies the network that the node has started or resumed. */
     public void onNodeCallable(String node) {
         if (network instanceof FilterNetwork filter) {
             filter.onNodeStarted(node);
         }
     }
 
-    /** The node cannot be called any more, since it has ended or is to be paused. */
+    /** Notifies the network that the node has exited or is about to be paused. */
     public void onNodeNotCallable(String node) {
         if (network instanceof FilterNetwork filter) {
             filter.onNodeStopped(node);

@@ -1,4 +1,4 @@
-/** Which network a test gets for the faults that it declares, and where its nodes live in it. */
+/** Selects the network mode for the faults that a test declares, and assigns the addresses of its nodes. */
 @NullMarked
 package dev.muster.testkit.network;
 

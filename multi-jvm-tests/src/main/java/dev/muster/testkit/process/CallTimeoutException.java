@@ -1,6 +1,6 @@
 package dev.muster.testkit.process;
 
-/** A forked JVM did not answer a call in time; the call may still be running there. */
+/** Thrown when a forked JVM does not reply to a call in time. The call may still be running there. */
 public final class CallTimeoutException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

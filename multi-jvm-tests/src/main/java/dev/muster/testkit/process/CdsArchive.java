@@ -12,21 +12,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The archive of class data that a rehearsal leaves (JEP 350, dynamic archives): mapped by each JVM whose class path begins
- * with the one of the rehearsal.
+ * Creates the class data sharing archive of a warm-up run (JEP 350, dynamic archives). Any JVM whose class path starts
+ * with that of the warm-up can map it.
  *
- * <p>The rehearsed JVM must end by {@code System.exit}, which writes the archive. JVMs that cannot map it, because of
- * flags of theirs, start without ({@code -Xshare:auto}).
+ * <p>The warm-up JVM must exit through {@code System.exit}, which writes the archive. A JVM whose options are
+ * incompatible with the archive starts without it ({@code -Xshare:auto}).
  */
 final class CdsArchive {
-    /** Tells a rehearsed JVM to end in the way that writes the archive. */
+    /** The system property that makes a JVM exit in the way that writes the archive. */
     static final String WARMUP_PROPERTY = "muster.testkit.rehearsal";
 
     private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(2);
 
     private CdsArchive() {}
 
-    /** The archive for that class path, made now unless it is there; empty, and said why, if it cannot be made. */
+    /**
+     * Returns the archive for the class path, creating it if necessary. If that fails, prints the reason and returns
+     * empty.
+     */
     static Optional<Path> getOrCreate(WarmupRun warmup, ClassPath classPath) throws InterruptedException {
         Path archive = warmup.cacheDirectory().resolve("classes-" + cacheKey(warmup, classPath) + ".jsa");
         if (Files.exists(archive)) {
@@ -43,8 +46,8 @@ final class CdsArchive {
     }
 
     /**
-     * The flags of a JVM that uses it. It is mapped where it was made for: elsewhere, as a JVM does to be harder to attack,
-     * each start would rewrite all its pointers.
+     * Returns the options that make a JVM use the archive. They disable address randomization for it, because
+     * relocating the archive would rewrite all its pointers on every start.
      */
     static List<String> jvmFlags(Path archive) {
         return List.of(
@@ -56,7 +59,7 @@ final class CdsArchive {
                 "-Xlog:cds+dynamic=off");
     }
 
-    /** When the file was made or replaced, by the system's own account, which is not set back as a modification time is. */
+    /** Returns the file's ctime, which unlike its modification time cannot be set back. */
     private static String changeTimeOf(Path jar) {
         try {
             return Files.getAttribute(jar, "unix:ctime").toString();
@@ -65,7 +68,10 @@ final class CdsArchive {
         }
     }
 
-    /** All that the JVM compares when it maps an archive, whether a jar was replaced, and what the rehearsal runs. */
+    /**
+     * Hashes everything that the JVM validates when mapping an archive, plus the ctime of each jar and the class of the
+     * warm-up.
+     */
     static String cacheKey(WarmupRun warmup, ClassPath classPath) {
         StringBuilder key = new StringBuilder()
                 .append(System.getProperty("java.home"))

@@ -18,24 +18,24 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * Starts JVMs and holds their control sockets; lives in the JVM that runs the test.
+ * Launches and controls forked JVMs. It runs in the test's JVM.
  *
- * <p>Control runs over Unix-domain sockets in a fresh directory that only this user can open, so no port is taken and no
- * fault on the network touches it. Calls travel over them as serialized Java objects: private to the test and the
- * processes it started, which run the same class path.
+ * <p>Control traffic uses Unix domain sockets in a new directory that only this user can open, so it needs no port and
+ * is unaffected by network faults. Calls are sent as serialized Java objects, and only between the test and the
+ * processes that it started, which share its class path.
  *
- * <p>Safe to use from several threads. At most as many JVMs start at once as there are processors, but at least two, in
- * all conductors of this JVM together: more starve each other on a small machine. {@link #close} kills what still runs;
- * if this JVM is killed, its children see their sockets close and end.
+ * <p>The number of JVMs that start concurrently, across all conductors in this JVM, is limited to the number of
+ * processors but is at least two; more would starve each other on a small machine. {@link #close} kills all remaining
+ * processes. If this JVM is killed, its children exit when their sockets close. Thread safe.
  */
 public final class Conductor implements AutoCloseable {
-    /** How long a JVM may take from fork to a started target before the launch fails. */
+    /** The time allowed from forking a JVM until its target has started. */
     public static final Duration START_TIMEOUT = Duration.ofMinutes(4);
 
     private static final int MIN_CONCURRENT_STARTS = 2;
     private static final Semaphore START_PERMITS =
             new Semaphore(Math.max(MIN_CONCURRENT_STARTS, Runtime.getRuntime().availableProcessors()), true);
-    /** The kernel's limit is 108 bytes on Linux and 104 on macOS, with a terminating zero. */
+    /** The kernel's limit is 108 bytes on Linux and 104 on macOS, including the terminating zero. */
     private static final int MAX_SOCKET_PATH = 100;
 
     private static final String CLOCK_FILE_SUFFIX = ".clock";
@@ -45,9 +45,12 @@ public final class Conductor implements AutoCloseable {
     private final StallMonitor stallMonitor = StallMonitor.start();
     private final AtomicInteger launches = new AtomicInteger();
     private final Set<JvmProcess<?>> processes = ConcurrentHashMap.newKeySet();
-    /** Held for reading by each fork, which uses the directory, and for writing by the end of this. */
+    /**
+     * Each fork holds the read lock while it uses the directory. {@link #close} takes the write lock before deleting
+     * it.
+     */
     private final ReentrantReadWriteLock forkLock = new ReentrantReadWriteLock();
-    /** Processes that have not connected yet. */
+    /** The processes that {@link #close} must be able to kill even though they may not have connected yet. */
     private final Set<ChildJvm> connecting = ConcurrentHashMap.newKeySet();
 
     private volatile boolean closed;
@@ -57,14 +60,14 @@ public final class Conductor implements AutoCloseable {
         this.startupOptions = startupOptions;
     }
 
-    /** A conductor without processes, whose JVMs start from the class path as it is. */
+    /** Opens a conductor whose JVMs use the unmodified class path and no class data sharing archive. */
     public static Conductor open() throws IOException {
         return open(JvmStartupOptions.withoutArchive());
     }
 
     /**
-     * A conductor without processes, whose JVMs start faster for a rehearsal, which runs now unless an earlier one was kept.
-     * If it fails, a line on {@link System#err} tells why, and JVMs start without.
+     * Opens a conductor whose JVMs start faster by using a class data sharing archive. The warm-up runs now unless its
+     * archive is cached. If it fails, the reason is printed to {@link System#err} and JVMs start without an archive.
      */
     public static Conductor open(WarmupRun warmup) throws IOException, InterruptedException {
         return open(JvmStartupOptions.getOrPrepare(warmup));
@@ -82,12 +85,12 @@ public final class Conductor implements AutoCloseable {
     }
 
     /**
-     * Forks a JVM and starts a target in it; returns once the target has started.
+     * Forks a JVM, starts a target in it, and returns once the target has started.
      *
-     * @param launch how the JVM is forked
-     * @param targetFactory how the JVM makes its target; what it captures must be serializable
-     * @throws StartException if the JVM ended, took longer than {@link #START_TIMEOUT}, or its target failed to start; it
-     *     has been killed then, and the message ends with the tail of its log
+     * @param launch the specification of the JVM
+     * @param targetFactory creates the target in the forked JVM; it must be serializable
+     * @throws StartException if the JVM exited, exceeded {@link #START_TIMEOUT}, or failed to start its target. The JVM
+     *     has been killed, and the message ends with the tail of its log
      */
     public <T extends AutoCloseable> JvmProcess<T> launch(JvmLaunchSpec launch, TargetFactory<T> targetFactory)
             throws InterruptedException, IOException {
@@ -103,9 +106,9 @@ public final class Conductor implements AutoCloseable {
     }
 
     /**
-     * Forks a JVM that waits for {@link JvmProcess#start}, so that several targets can start at the same moment.
+     * Forks a JVM that waits for {@link JvmProcess#start}, so that several targets can be started simultaneously.
      *
-     * @throws StartException if the JVM ended before it connected, or took longer than {@link #START_TIMEOUT}
+     * @throws StartException if the JVM exited before connecting or exceeded {@link #START_TIMEOUT}
      */
     public <T extends AutoCloseable> JvmProcess<T> forkIdle(JvmLaunchSpec launch)
             throws InterruptedException, IOException {
@@ -117,7 +120,10 @@ public final class Conductor implements AutoCloseable {
         }
     }
 
-    /** Waits for a turn and tells how many it took: one that waits for a debugger must not keep the others from theirs. */
+    /**
+     * Waits for a start permit and returns the number acquired. None is taken while debugging, because a JVM that waits
+     * for a debugger would block the others.
+     */
     private static int acquireStartPermits() throws InterruptedException {
         int permits = Debugging.isEnabledForAnyProcess() ? 0 : 1;
         START_PERMITS.acquire(permits);
@@ -155,7 +161,7 @@ public final class Conductor implements AutoCloseable {
         return process;
     }
 
-    /** Told of a process that has just been forked: {@link #close} must be able to end it before it connects. */
+    /** Registers a newly forked process, so that {@link #close} can kill it before it connects. */
     private void trackUntilEnded(ChildJvm process) {
         connecting.add(process);
         process.onExit(() -> connecting.remove(process));
@@ -170,12 +176,12 @@ public final class Conductor implements AutoCloseable {
         }
     }
 
-    /** When this JVM, or a process it started here, stood still without being told to. */
+    /** Returns the monitor that tracks unplanned stalls of this JVM and of the processes that it launched. */
     public StallMonitor stallMonitor() {
         return stallMonitor;
     }
 
-    /** Kills every process that still runs, also one that is starting, and waits until it is gone. */
+    /** Kills all processes, including those that are starting, and waits until they have exited. */
     @Override
     public synchronized void close() throws IOException {
         if (closed) {
@@ -194,7 +200,7 @@ public final class Conductor implements AutoCloseable {
         }
     }
 
-    /** One that cannot be killed must not keep the others alive. */
+    /** Continues after a failure, so that one unkillable process does not keep the others alive. */
     private void killAll() {
         List<IllegalStateException> failures = new ArrayList<>();
         for (JvmProcess<?> process : processes) {

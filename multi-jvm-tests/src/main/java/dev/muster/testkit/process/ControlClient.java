@@ -19,11 +19,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The calls on one process that wait for their answers, over its control socket. Thread safe.
+ * Sends calls to one forked process over its control socket and matches the replies to them. Thread safe.
  *
- * <p>They are written in their order, in a thread of its own: a process that was stopped from outside takes
- * nothing, and would hold up its caller beyond any timeout; and a caller that was interrupted would close the socket by
- * writing to it, which ends the process.
+ * <p>A dedicated thread writes the calls in order, for two reasons. A process that was stopped externally reads nothing
+ * and would block the caller beyond any timeout. And a write from an interrupted caller would close the socket, which
+ * ends the process.
  */
 final class ControlClient implements AutoCloseable {
     private final ChildJvm jvm;
@@ -35,7 +35,7 @@ final class ControlClient implements AutoCloseable {
     private final Map<Long, CompletableFuture<byte[]>> pending = new ConcurrentHashMap<>();
     private final CompletableFuture<String> closedReason = new CompletableFuture<>();
 
-    /** What comes over {@code channel} and answers no call goes to {@code events}. */
+    /** Creates a client that passes every frame other than a reply to {@code events}. */
     ControlClient(ChildJvm jvm, Path log, ControlChannel channel, ProcessEventDispatcher events) {
         this.jvm = jvm;
         this.log = log;
@@ -48,7 +48,7 @@ final class ControlClient implements AutoCloseable {
         });
     }
 
-    /** Begins to read; runs {@code onClosed} when the socket has closed, before the calls that wait fail. */
+    /** Starts the reader thread. When the socket closes, {@code onClosed} runs before the pending calls fail. */
     void start(Runnable onClosed) {
         events.start();
         Thread reader = new Thread(() -> runReadLoop(onClosed), "muster-testkit-" + jvm.name());
@@ -56,12 +56,11 @@ final class ControlClient implements AutoCloseable {
         reader.start();
     }
 
-    /** Whether the socket has closed. */
     boolean isClosed() {
         return closedReason.isDone();
     }
 
-    /** Sends a frame and waits for what answers it; {@code description} names it in the message if nothing does. */
+    /** Sends a frame and waits for its reply. The description identifies the call in a timeout message. */
     byte[] sendAndAwaitReply(ConductorFrame.Kind kind, byte[] content, Duration timeout, String description)
             throws InterruptedException {
         requireNotPaused();
@@ -82,7 +81,7 @@ final class ControlClient implements AutoCloseable {
                     : new IllegalStateException(failure);
         } finally {
             pending.remove(callId);
-            reply.cancel(false); // what was not written by now will not be
+            reply.cancel(false); // Prevents the frame from being written if it is still queued.
         }
     }
 
@@ -92,7 +91,10 @@ final class ControlClient implements AutoCloseable {
         }
     }
 
-    /** Sends {@code frame} unless {@code reply} is done when its turn comes; fails that if the process is gone. */
+    /**
+     * Queues the frame, which is skipped if the reply has completed by its turn. Fails the reply if the process has
+     * exited.
+     */
     private void send(ConductorFrame frame, CompletableFuture<byte[]> reply) {
         try {
             writer.execute(() -> write(frame, reply));
@@ -120,7 +122,7 @@ final class ControlClient implements AutoCloseable {
                 }
             }
         } catch (IOException | ClassNotFoundException | RuntimeException closedOrBroken) {
-            jvm.killWithoutWaiting(); // nothing can be asked of it any more
+            jvm.killWithoutWaiting(); // The process can no longer be controlled.
         } finally {
             events.close();
             onClosed.run();
@@ -135,7 +137,7 @@ final class ControlClient implements AutoCloseable {
     private void completeCall(ConductorFrame frame) throws IOException, ClassNotFoundException {
         CompletableFuture<byte[]> pendingReply = pending.remove(frame.number());
         if (pendingReply == null) {
-            return; // nobody waits any longer
+            return; // The caller has stopped waiting.
         }
         if (frame.kind() == ConductorFrame.Kind.RETURNED) {
             pendingReply.complete(frame.content());
@@ -152,7 +154,7 @@ final class ControlClient implements AutoCloseable {
         return jvm + " is gone, " + exit + "; log " + log;
     }
 
-    /** Takes nothing more. */
+    /** Closes the socket and rejects further calls. */
     @Override
     public void close() {
         writer.shutdown();

@@ -12,20 +12,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Processes that wait for a debugger: those named in the system property {@code cluster.debug} of the test's JVM, as in
- * {@code -Dcluster.debug=n2} or {@code -Dcluster.debug=n1,n2}. Each is started suspended, listening on a free port of the
- * loopback address, which is printed to {@link System#err}. As long as the property is set, or if the test's JVM itself was
- * started with a debugger, no start and no call of this package times out, and other deadlines should not either.
+ * Supports debugging forked JVMs. The system property {@code cluster.debug} of the test's JVM names the processes to
+ * debug, as in {@code -Dcluster.debug=n2} or {@code -Dcluster.debug=n1,n2}. Each of them starts suspended and listens
+ * on a free loopback port, which is printed to {@link System#err}. While the property is set, or if the test's JVM
+ * itself runs under a debugger, starts and calls in this package do not time out, and other deadlines should be
+ * suspended too.
  */
 public final class Debugging {
-    /** The system property's name. */
     public static final String PROPERTY = "cluster.debug";
 
     private static final Duration UNLIMITED = Duration.ofDays(365);
 
-    /** The option that gives a JVM a debugger, with its settings. */
+    /** Matches the JVM option that enables a debugger, and captures its settings. */
     private static final Pattern JDWP_OPTION = Pattern.compile("-(?:agentlib:jdwp=|Xrunjdwp:)(\\S*)");
-    /** What holds options of a JVM beside its command line; its children inherit it. */
+    /** The environment variables that hold JVM options, which child processes inherit. */
     private static final List<String> JVM_OPTION_VARIABLES =
             List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
 
@@ -34,19 +34,19 @@ public final class Debugging {
 
     private Debugging() {}
 
-    /** Whether this JVM or a process is being debugged, so that deadlines mean nothing. */
+    /** Returns whether this JVM or a forked one is being debugged, in which case deadlines are suspended. */
     public static boolean isActive() {
         return HAS_DEBUGGER || isEnabledForAnyProcess();
     }
 
-    /** Whether some process is to wait for a debugger when it starts. */
+    /** Returns whether any forked process is configured to wait for a debugger. */
     static boolean isEnabledForAnyProcess() {
         return !debuggedProcessNames().isEmpty();
     }
 
     /**
-     * Whether a JVM with these options has begun with a debugger: it connects to one, or waits until one has connected. One
-     * that listens and goes on may do so for ever.
+     * Returns whether a JVM with these options starts with a debugger attached, because it connects to one or waits for
+     * one. A JVM that only listens may never be debugged.
      */
     static boolean hasDebugger(List<String> options) {
         return options.stream()
@@ -58,13 +58,14 @@ public final class Debugging {
                 });
     }
 
-    /** Takes the debugger of this JVM out of what a child inherits, which could not listen or connect where this one does. */
+    /**
+     * Removes this JVM's debugger options from a child's environment, because the child could not use the same address.
+     */
     static void removeDebuggerOptions(Map<String, String> environment) {
         JVM_OPTION_VARIABLES.forEach(variable -> environment.computeIfPresent(
                 variable, (name, options) -> JDWP_OPTION.matcher(options).replaceAll("")));
     }
 
-    /** Whether the process of that name is to be debugged. */
     public static boolean isEnabledFor(String processName) {
         return debuggedProcessNames().contains(processName);
     }
@@ -76,12 +77,11 @@ public final class Debugging {
                 .toList();
     }
 
-    /** That timeout, or a year while a process is being debugged. */
+    /** Returns {@code timeout}, or one year while debugging. */
     public static Duration effectiveTimeout(Duration timeout) {
         return isActive() ? UNLIMITED : timeout;
     }
 
-    /** A port that is free now. */
     static int findFreePort() throws IOException {
         try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return probe.getLocalPort();
@@ -92,7 +92,7 @@ public final class Debugging {
         return "-agentlib:jdwp=transport=dt_socket,server=y,suspend=y,address=127.0.0.1:" + port;
     }
 
-    /** What a person needs to know to attach. */
+    /** Returns instructions for attaching a debugger to the process. */
     static String attachInstructions(JvmLaunchSpec launch, long pid, int port) {
         String message = launch.name() + " waits for a debugger at 127.0.0.1:" + port;
         if (launch.processEnvironment().commandPrefix().isEmpty()) {

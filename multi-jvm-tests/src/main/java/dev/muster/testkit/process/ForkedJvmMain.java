@@ -17,9 +17,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The main class of a forked JVM: connects to the conductor's socket, starts the target it is sent, and runs calls on it.
+ * The main class of a forked JVM. It connects to the conductor's socket, starts the target that it receives, and runs
+ * calls against it.
  *
- * <p>It ends when the socket closes. The kernel closes a dead conductor's sockets, so a killed test leaves no process.
+ * <p>It exits when the socket closes. The kernel closes the sockets of a dead conductor, so a killed test leaves no
+ * processes behind.
  */
 public final class ForkedJvmMain {
     private static final int EXIT_CONDUCTOR_GONE = 3;
@@ -41,7 +43,10 @@ public final class ForkedJvmMain {
         this.events = EventPusher.connect(channel);
     }
 
-    /** Takes the path of the conductor's socket; started by {@link Conductor}, never by hand. */
+    /**
+     * Runs the JVM. The only argument is the path of the control socket. {@link Conductor} starts it; do not run it by
+     * hand.
+     */
     public static void main(String[] arguments) {
         NonBlockingOutput output = NonBlockingOutput.install();
         try (ControlChannel channel = ControlChannel.connect(Path.of(arguments[0]))) {
@@ -52,7 +57,7 @@ public final class ForkedJvmMain {
         } finally {
             try {
                 output.flush(FLUSH_TIMEOUT);
-            } finally { // also without memory for the last words
+            } finally { // Halt even if flushing fails for lack of memory.
                 Runtime.getRuntime().halt(EXIT_CONDUCTOR_GONE);
             }
         }
@@ -74,9 +79,11 @@ public final class ForkedJvmMain {
     private void handleAndReply(ConductorFrame frame, StallTicker ticker) {
         try {
             ConductorFrame result = execute(frame);
-            Thread.interrupted(); // left by the user's code; a write would close the socket for it, and end this JVM
+            // Clear an interrupt left by user code. Writing while interrupted would close the socket and end this JVM.
+            Thread.interrupted();
             if (frame.kind() != ConductorFrame.Kind.CALL) {
-                events.flush(FLUSH_TIMEOUT); // before the answer: after a stop, or a start that failed, we are killed
+                // Flush before replying, because the conductor kills this JVM after a stop or a failed start.
+                events.flush(FLUSH_TIMEOUT);
                 output.flush(FLUSH_TIMEOUT);
             }
             channel.write(result);
@@ -90,7 +97,7 @@ public final class ForkedJvmMain {
 
     private static void exit(StallTicker ticker) throws InterruptedException {
         if (Boolean.getBoolean(CdsArchive.WARMUP_PROPERTY)) {
-            ticker.closeAndJoin(FLUSH_TIMEOUT); // a JVM that links a lambda while it writes its archive may crash
+            ticker.closeAndJoin(FLUSH_TIMEOUT); // A JVM may crash if it links a lambda while writing its archive.
             System.exit(0);
         }
         Runtime.getRuntime().halt(0);
@@ -107,7 +114,7 @@ public final class ForkedJvmMain {
             };
             return new ConductorFrame(
                     ConductorFrame.Kind.RETURNED, frame.number(), ControlSerializer.serialize(result, "the result"));
-        } catch (Throwable thrown) { // whatever the user's code threw belongs to the caller
+        } catch (Throwable thrown) { // Anything that user code throws is returned to the caller.
             return new ConductorFrame(
                     ConductorFrame.Kind.FAILED,
                     frame.number(),
@@ -123,7 +130,7 @@ public final class ForkedJvmMain {
         return null;
     }
 
-    @SuppressWarnings("unchecked") // the conductor's JvmProcess<T> pairs a TargetStart<T> with calls on T
+    @SuppressWarnings("unchecked") // The conductor's JvmProcess<T> guarantees that calls match the type of the target.
     private @Nullable Object runCall(byte[] content) throws Exception {
         if (!(ControlSerializer.deserialize(content) instanceof RemoteCall<?, ?> call)) {
             throw new IllegalArgumentException("A call frame must contain a RemoteCall");
@@ -143,7 +150,7 @@ public final class ForkedJvmMain {
         return null;
     }
 
-    /** Tells the conductor that this JVM runs, and when it did not. */
+    /** Sends this JVM's heartbeats and stalls to the conductor. */
     private final class StallReporter implements StallTicker.Listener {
         @Override
         public void onHeartbeat(long nowNanos) {

@@ -28,10 +28,10 @@ final class JvmForker {
     private final StallMonitor stallMonitor;
 
     /**
-     * @param launch what is forked
-     * @param startupOptions what all JVMs start with
-     * @param socket where it is to connect; made for that, and removed once it has
-     * @param stallMonitor told when it stands still
+     * Creates a forker for one launch.
+     *
+     * @param socket the path of the control socket, which is created for the launch and deleted once the JVM has
+     *     connected
      */
     JvmForker(JvmLaunchSpec launch, JvmStartupOptions startupOptions, Path socket, StallMonitor stallMonitor) {
         this.launch = launch;
@@ -41,10 +41,10 @@ final class JvmForker {
     }
 
     /**
-     * Forks it.
+     * Forks the JVM and waits for its connection.
      *
-     * @param onForked told of the process before it has connected
-     * @throws StartException if it ended before it connected, or took too long; it has been killed then
+     * @param onForked receives the process before it has connected
+     * @throws StartException if the JVM exited before connecting or timed out; it has been killed
      */
     <T extends AutoCloseable> JvmProcess<T> forkAndAwaitConnection(Consumer<ChildJvm> onForked) throws IOException {
         try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
@@ -67,7 +67,8 @@ final class JvmForker {
         if (isDebugged) {
             System.err.println(
                     Debugging.attachInstructions(launch, jvm.process().pid(), port));
-            jvm.killOnParentDeath(); // a process that a debugger holds does not see that its control socket closes
+            // A process suspended by a debugger does not notice that its control socket has closed.
+            jvm.killOnParentDeath();
         }
         return jvm;
     }
@@ -83,7 +84,10 @@ final class JvmForker {
         return command.redirectErrorStream(true);
     }
 
-    /** Each line is stamped as it comes, and waits for the listener in a queue, so that the log does not. */
+    /**
+     * Timestamps each line on arrival and queues it for the listener, so that a slow listener does not delay the log
+     * file.
+     */
     private JvmOutputReader createOutput() throws IOException {
         record Line(long nanos, String text) {}
         AsyncDeliveryQueue<Line> lines = new AsyncDeliveryQueue<>(
@@ -97,7 +101,10 @@ final class JvmForker {
         return output;
     }
 
-    /** Waits for the process to connect; the listening socket is closed under it when that can no longer happen. */
+    /**
+     * Waits for the process to connect. If it exits or times out first, the server socket is closed to unblock this
+     * thread.
+     */
     private ControlChannel accept(ServerSocketChannel server, ChildJvm jvm) throws IOException {
         CompletableFuture<Void> closeOnExitOrTimeout = jvm.process()
                 .onExit()

@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * How one JVM is to be forked.
+ * Specifies how one JVM is forked.
  *
- * @param name how messages and threads call the process
- * @param log the file that gets its output, appended to if it exists
- * @param flags JVM flags beyond the kit's own, last so that they win
- * @param processEnvironment where and with what it runs
- * @param features what it is given for faults that cannot be prepared later
- * @param overlay classes of its own
- * @param outputListener told its output, line by line
- * @param eventListener told what it pushes, from the first event on
+ * @param name the name of the process in messages and thread names
+ * @param log the file to which its output is appended
+ * @param flags additional JVM options, which follow the kit's own and therefore override them
+ * @param processEnvironment its command prefix and environment variables
+ * @param features the capabilities that must be enabled at launch
+ * @param overlay classes that take precedence over the test's class path
+ * @param outputListener receives each line of its output
+ * @param eventListener receives every event that it pushes
  */
 public record JvmLaunchSpec(
         String name,
@@ -29,7 +29,6 @@ public record JvmLaunchSpec(
         ClassPathOverlay overlay,
         OutputListener outputListener,
         EventListener eventListener) {
-    /** Checks the name and copies the collections. */
     public JvmLaunchSpec {
         if (name.isBlank()) {
             throw new IllegalArgumentException("name must not be blank, was '" + name + "'");
@@ -40,7 +39,7 @@ public record JvmLaunchSpec(
         features = Collections.unmodifiableSet(sorted);
     }
 
-    /** A plain launch: no flags, beside this JVM, nobody listens. */
+    /** Returns a specification with no extra options, overlay or listeners. */
     public static JvmLaunchSpec of(String name, Path log) {
         return new JvmLaunchSpec(
                 name,
@@ -53,35 +52,29 @@ public record JvmLaunchSpec(
                 EventListener.NO_OP);
     }
 
-    /** This launch with these flags. */
     public JvmLaunchSpec withFlags(List<String> jvmFlags) {
         return new JvmLaunchSpec(
                 name, log, jvmFlags, processEnvironment, features, overlay, outputListener, eventListener);
     }
 
-    /** This launch at that place. */
     public JvmLaunchSpec withProcessEnvironment(ProcessEnvironment newEnvironment) {
         return new JvmLaunchSpec(name, log, flags, newEnvironment, features, overlay, outputListener, eventListener);
     }
 
-    /** This launch with that equipment. */
     public JvmLaunchSpec withFeatures(LaunchFeature... newFeatures) {
         return new JvmLaunchSpec(
                 name, log, flags, processEnvironment, Set.of(newFeatures), overlay, outputListener, eventListener);
     }
 
-    /** This launch with these classes before those of the test. */
     public JvmLaunchSpec withOverlay(ClassPathOverlay newOverlay) {
         return new JvmLaunchSpec(
                 name, log, flags, processEnvironment, features, newOverlay, outputListener, eventListener);
     }
 
-    /** This launch with that listener of its output. */
     public JvmLaunchSpec withOutputListener(OutputListener listener) {
         return new JvmLaunchSpec(name, log, flags, processEnvironment, features, overlay, listener, eventListener);
     }
 
-    /** This launch with that listener of its events. */
     public JvmLaunchSpec withEventListener(EventListener listener) {
         return new JvmLaunchSpec(name, log, flags, processEnvironment, features, overlay, outputListener, listener);
     }

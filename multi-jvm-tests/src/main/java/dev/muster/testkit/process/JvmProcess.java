@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * One forked JVM, seen from the conductor. Safe to use from several threads.
+ * The conductor's handle to one forked JVM. Thread safe.
  *
- * @param <T> the target it started
+ * @param <T> the type of the target object that the JVM hosts
  */
 public final class JvmProcess<T extends AutoCloseable> {
-    /** How many lines of a log are shown when something fails. */
+    /** The number of log lines included in failure messages. */
     public static final int TAIL_LINES = 40;
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(40);
@@ -51,9 +51,9 @@ public final class JvmProcess<T extends AutoCloseable> {
     }
 
     /**
-     * Begins to listen to it.
+     * Starts reading replies and events from the process.
      *
-     * @param clockFile what sets its clock if it has such equipment
+     * @param clockFile the file that controls its wall clock, if it was launched with that feature
      */
     void startListening(Path clockFile) {
         clock = features.contains(LaunchFeature.CLOCK) ? new WallClock(clockFile, this) : null;
@@ -61,10 +61,11 @@ public final class JvmProcess<T extends AutoCloseable> {
     }
 
     /**
-     * Starts the target of a process that {@link Conductor#forkIdle} forked; returns once it has started. Call it once.
+     * Starts the target in a process forked by {@link Conductor#forkIdle}, and returns once it has started. Call this
+     * only once.
      *
-     * @throws StartException if the target failed to start or took longer than {@link Conductor#START_TIMEOUT}; the
-     *     process has been killed then, and the message ends with the tail of its log
+     * @throws StartException if the target failed to start or exceeded {@link Conductor#START_TIMEOUT}. The process has
+     *     been killed, and the message ends with the tail of its log
      */
     public void start(TargetFactory<T> start) throws InterruptedException {
         start(ControlSerializer.serialize(start, "the start of " + name));
@@ -82,27 +83,28 @@ public final class JvmProcess<T extends AutoCloseable> {
         }
     }
 
-    /** The name given at launch. */
     public String name() {
         return name;
     }
 
-    /** The process id. */
     public long pid() {
         return jvm.process().pid();
     }
 
-    /** How a {@link StallMonitor} calls it: name and process id. */
+    /** Returns the name and pid that identify this process in the {@link StallMonitor}. */
     public String stallSourceName() {
         return jvm.toString();
     }
 
-    /** Does {@code action} once the process has ended, in a thread of its own; at once if it has. */
+    /** Runs {@code action} on another thread when the process exits, or immediately if it already has. */
     public void onExit(Runnable action) {
         jvm.onExit(action);
     }
 
-    /** Whether it has ended. One whose socket has closed is about to: this returns once it has. */
+    /**
+     * Returns whether the process has exited. If its socket has closed, the exit is imminent, so this waits up to 20
+     * seconds for it.
+     */
     public boolean hasEnded() {
         if (client.isClosed()) {
             jvm.process()
@@ -114,39 +116,40 @@ public final class JvmProcess<T extends AutoCloseable> {
     }
 
     /**
-     * What it ended with; 128 and the number of the signal if one ended it.
+     * Returns the exit code, which is 128 plus the signal number if a signal killed the process.
      *
-     * @throws IllegalThreadStateException if it runs
+     * @throws IllegalThreadStateException if the process is still running
      */
     public int exitCode() {
         return jvm.process().exitValue();
     }
 
-    /** The processor time it has used so far, in all its threads, in user and system mode; zero once it is gone. */
+    /** Returns the user and system CPU time of all threads so far, or zero after the process has exited. */
     public Duration cpuTime() {
         return jvm.process().info().totalCpuDuration().orElse(Duration.ZERO);
     }
 
-    /** The file its output goes to. */
+    /** Returns the file that receives the output of the process. */
     public Path log() {
         return log;
     }
 
-    /** Whether the operating system still runs it. */
     public boolean isAlive() {
         return jvm.process().isAlive();
     }
 
     /**
-     * Runs {@code call} on the target in the forked JVM and returns its result.
+     * Runs {@code call} against the target in the forked JVM and returns its result.
      *
-     * @throws RefusedCallException if the call captures what is not serializable; names it
-     * @throws RemoteCallException if the call threw, or returned what is not serializable
-     * @throws ProcessGoneException if the process ended first
-     * @throws ProcessPausedException if the process is paused; a call under way when the pause begins goes on after it
-     * @throws CallTimeoutException if there was no answer within {@code timeout}; the call may still be running
+     * @throws RefusedCallException if the call captures a value that is not serializable
+     * @throws RemoteCallException if the call threw or returned a value that is not serializable
+     * @throws ProcessGoneException if the process exited before replying
+     * @throws ProcessPausedException if the process is paused; a call that is in progress when a pause begins continues
+     *     after it
+     * @throws CallTimeoutException if no reply arrived within {@code timeout}; the call may still be running
      */
-    @SuppressWarnings({"unchecked", "NullAway"}) // the bytes are those of the R that the call returned, null included
+    // The reply is the serialized R that the call returned, which may be null.
+    @SuppressWarnings({"unchecked", "NullAway"})
     public <R> R call(RemoteCall<? super T, R> call, Duration timeout) throws InterruptedException {
         byte[] bytes = ControlSerializer.serialize(call, "a call on " + name);
         byte[] reply = client.sendAndAwaitReply(ConductorFrame.Kind.CALL, bytes, timeout, "a call");
@@ -159,34 +162,33 @@ public final class JvmProcess<T extends AutoCloseable> {
     }
 
     /**
-     * Makes an object in the forked JVM, once, and returns a stand-in whose methods run on that object, each in a thread of
-     * its own. It is kept there until the JVM ends. {@code equals}, {@code hashCode} and {@code toString} are the
-     * stand-in's.
+     * Creates an object in the forked JVM and returns a proxy whose methods run on that object, each on its own thread.
+     * The object lives until the JVM exits. {@code equals}, {@code hashCode} and {@code toString} are handled locally.
      *
-     * <p>A method throws {@link RefusedCallException} if an argument is not serializable and names it, and otherwise what
-     * {@link #call} throws.
+     * <p>A proxy method throws {@link RefusedCallException} if an argument is not serializable, and otherwise the same
+     * exceptions as {@link #call}.
      *
-     * @param type an interface
-     * @param factory makes the object from the target
-     * @param timeout of the making and of each method
-     * @throws IllegalArgumentException if {@code type} is no interface
+     * @param type the interface of the proxy
+     * @param factory creates the object from the target
+     * @param timeout the timeout of the creation and of each method call
+     * @throws IllegalArgumentException if {@code type} is not an interface
      */
     public <I> I remote(Class<I> type, RemoteCall<? super T, ? extends I> factory, Duration timeout)
             throws InterruptedException {
         return RemoteObject.createProxy(this, type, factory, timeout);
     }
 
-    /** The stacks of all its threads. */
+    /** Returns the stack traces of all threads in the process. */
     public String threadDump(Duration timeout) throws InterruptedException {
         return call(target -> ThreadDump.ofThisJvm(), timeout);
     }
 
     /**
-     * Stops every thread of the process, as SIGSTOP does; returns once they stand still. Its sockets stay open, and the
-     * kernel accepts what is sent to them. Does nothing if it is paused. A paused process can be killed.
+     * Pauses the process with SIGSTOP and returns once all its threads have stopped. Its sockets stay open and the
+     * kernel keeps accepting data for them. Does nothing if it is already paused. A paused process can be killed.
      *
      * @throws ProcessGoneException if the process is not running
-     * @throws org.opentest4j.TestAbortedException if this system has no {@code /proc}
+     * @throws org.opentest4j.TestAbortedException if the system has no {@code /proc}
      */
     public void pause() throws InterruptedException {
         requireRunning();
@@ -203,7 +205,7 @@ public final class JvmProcess<T extends AutoCloseable> {
         }
     }
 
-    /** The two faults that hold a process up share one injection: it lasts until neither is in force. */
+    /** A pause and a CPU limit count as a single injection in the stall monitor, which lasts until both have ended. */
     private void endInjectionIfNoFaultRemains() {
         if (!jvm.pauser().isPaused() && !cpuLimit.isActive()) {
             stallMonitor.endInjection(stallSourceName());
@@ -211,7 +213,7 @@ public final class JvmProcess<T extends AutoCloseable> {
     }
 
     /**
-     * Lets a paused process go on, as SIGCONT does; returns once it does. Does nothing if it is not paused.
+     * Resumes the process with SIGCONT and returns once it is running. Does nothing if it is not paused.
      *
      * @throws ProcessGoneException if the process is not running
      */
@@ -226,18 +228,16 @@ public final class JvmProcess<T extends AutoCloseable> {
         }
     }
 
-    /** Whether it runs, but is paused. */
     public boolean isPaused() {
         return jvm.pauser().isPaused() && isAlive();
     }
 
     /**
-     * Lets the process have at most {@code share} of one processor's time, in every 100 ms. A later call replaces an
-     * earlier one.
+     * Limits the CPU time of the process in every period of 100 ms, replacing any earlier limit.
      *
-     * @param share 0.01 to 64; 0.1 is a tenth of one processor, 2 is two processors
+     * @param share the number of processors, from 0.01 to 64; 0.1 is a tenth of one processor
      * @throws ProcessGoneException if the process is not running
-     * @throws org.opentest4j.TestAbortedException if this machine lets us set no such limit; says why
+     * @throws org.opentest4j.TestAbortedException if this machine does not allow CPU limits
      */
     public void limitCpu(double share) {
         requireRunning();
@@ -249,14 +249,13 @@ public final class JvmProcess<T extends AutoCloseable> {
         }
     }
 
-    /** Takes the limit of {@link #limitCpu} back, if there is one. */
     public void removeCpuLimit() {
         cpuLimit.removeLimit();
         endInjectionIfNoFaultRemains();
     }
 
     /**
-     * Its wall clock, which can be set.
+     * Returns the adjustable wall clock of the process.
      *
      * @throws IllegalStateException if it was launched without {@link LaunchFeature#CLOCK}
      */
@@ -276,23 +275,27 @@ public final class JvmProcess<T extends AutoCloseable> {
     }
 
     /**
-     * Closes the target, then ends the process.
+     * Closes the target and then terminates the process.
      *
-     * @throws ProcessPausedException if the process is paused; it has not been asked then, and can be killed
-     * @throws CallTimeoutException if that takes longer than 40 seconds; the process has been killed then
+     * @throws ProcessPausedException if the process is paused; no stop request has been sent, and it can still be
+     *     killed
+     * @throws CallTimeoutException if stopping takes longer than 40 seconds; the process has been killed
      */
     public void stop() throws InterruptedException {
         client.requireNotPaused();
         try {
             client.sendAndAwaitReply(ConductorFrame.Kind.STOP, new byte[0], STOP_TIMEOUT, "stopping");
         } catch (ProcessGoneException alreadyExited) {
-            // it ended before it could say that it had stopped: what we wanted
+            // The process exited before it could acknowledge the stop, which is the desired result.
         } finally {
             kill();
         }
     }
 
-    /** As {@link #stop}, but lets the JVM end in its own time; refuses an end that takes longer, or is not in good order. */
+    /**
+     * Like {@link #stop}, but waits for the JVM to exit on its own. Throws if it exceeds the timeout or exits with a
+     * nonzero code.
+     */
     void stopGracefully(Duration timeout) throws InterruptedException {
         try {
             client.sendAndAwaitReply(ConductorFrame.Kind.STOP, new byte[0], STOP_TIMEOUT, "stopping");
@@ -306,8 +309,8 @@ public final class JvmProcess<T extends AutoCloseable> {
     }
 
     /**
-     * Kills the process at once, as {@code kill -9} does, and waits until it is gone, also in a thread that was interrupted
-     * before. Does nothing if it is.
+     * Kills the process immediately, like {@code kill -9}, and waits until it has exited, even if the calling thread is
+     * interrupted. Does nothing if it has already exited.
      */
     public void kill() {
         jvm.kill();
@@ -315,7 +318,7 @@ public final class JvmProcess<T extends AutoCloseable> {
         cpuLimit.close();
     }
 
-    /** The signal alone; {@link #kill} still has to follow. */
+    /** Sends the kill signal without waiting. {@link #kill} must still be called to release resources. */
     public void signalKill() {
         jvm.killWithoutWaiting();
     }

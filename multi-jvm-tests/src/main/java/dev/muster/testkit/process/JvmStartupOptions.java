@@ -24,11 +24,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What all JVMs of a conductor start with.
+ * The class path and options that all JVMs of a conductor start with.
  *
- * @param archivedEntries the beginning of the class path, which an archive of classes was made for
+ * @param archivedEntries the prefix of the class path that the class data sharing archive covers
  * @param otherEntries the rest of the class path
- * @param flags besides those of {@link #defaultFlags}; they use the archive, if there is one
+ * @param flags options in addition to {@link #defaultFlags}, which enable the archive if there is one
  */
 record JvmStartupOptions(List<Path> archivedEntries, List<Path> otherEntries, List<String> flags) {
     private static final Duration LOCK_TIMEOUT = Duration.ofMinutes(4);
@@ -36,10 +36,10 @@ record JvmStartupOptions(List<Path> archivedEntries, List<Path> otherEntries, Li
     private static final int MAX_CACHED_ARCHIVES = 4;
     private static final int MAX_CACHED_JARS = 64;
 
-    /** What was prepared in this JVM already: a test run prepares once, not once for each test. */
+    /** Caches the prepared options, so that they are prepared once per JVM instead of once per test. */
     private static final Map<String, JvmStartupOptions> PREPARED = new HashMap<>();
 
-    /** The class path as it is, and no archive. */
+    /** Returns options with the unmodified class path and no archive. */
     static JvmStartupOptions withoutArchive() {
         return new JvmStartupOptions(
                 List.of(),
@@ -50,8 +50,9 @@ record JvmStartupOptions(List<Path> archivedEntries, List<Path> otherEntries, Li
     }
 
     /**
-     * The same with other classes before it. An archive serves only who finds in its jars what was found when it was made, at
-     * the beginning of the class path; if the other classes leave that as it is, they follow these jars.
+     * Returns these options with an overlay. An archive is valid only if its jars are unchanged and come first on the
+     * class path. If the overlay neither shadows nor replaces any of them, it is inserted after them; otherwise it
+     * comes first and the archive is not used.
      */
     JvmStartupOptions withOverlay(ClassPathOverlay overlay) throws IOException {
         if (overlay.equals(ClassPathOverlay.NONE)) {
@@ -69,14 +70,14 @@ record JvmStartupOptions(List<Path> archivedEntries, List<Path> otherEntries, Li
         return Stream.concat(first.stream(), second.stream()).toList();
     }
 
-    /** As the command line wants it. */
+    /** Returns the class path in command-line format. */
     String classPath() {
         return concat(archivedEntries, otherEntries).stream()
                 .map(Path::toString)
                 .collect(Collectors.joining(File.pathSeparator));
     }
 
-    /** All flags of a forked JVM, which favor a quick start over peak speed. */
+    /** Returns all options of a forked JVM. They favor fast startup over peak performance. */
     List<String> flagsFor(JvmLaunchSpec launch) {
         List<String> all = new ArrayList<>();
         boolean collectorChosen = launch.flags().stream().anyMatch(JvmStartupOptions::selectsGarbageCollector);
@@ -89,25 +90,25 @@ record JvmStartupOptions(List<Path> archivedEntries, List<Path> otherEntries, Li
         return all;
     }
 
-    /** What a JVM that crashes writes lies beside its log, and not in the folder that the test runs in. */
+    /** Places a JVM's crash report next to its log instead of in the working directory. */
     private static Path errorFile(Path log) {
         Path absolute = log.toAbsolutePath();
         return absolute.resolveSibling(absolute.getFileName() + ".hs_err_pid%p");
     }
 
-    /** Of these a JVM refuses two, instead of taking the last. */
+    /** Detects collector options, because a JVM rejects two of them instead of using the last. */
     private static boolean selectsGarbageCollector(String flag) {
         return flag.matches("-XX:\\+Use\\w+GC");
     }
 
-    /** What every JVM gets; part of what makes an archive of classes fit. */
+    /** Returns the options that every JVM gets. They are part of the archive's cache key. */
     static List<String> defaultFlags() {
         List<String> all = new ArrayList<>(ChildJvm.smallNodeFlags());
         all.add("-XX:-UsePerfData");
         return all;
     }
 
-    /** The packed class path and the archive of {@code warmup}, made now unless it is there. */
+    /** Returns options with the packed class path and the warm-up's archive, creating both if necessary. */
     static synchronized JvmStartupOptions getOrPrepare(WarmupRun warmup) throws InterruptedException {
         String key = warmup.cacheDirectory() + "\n"
                 + warmup.targetFactory().getClass().getName();
@@ -129,14 +130,17 @@ record JvmStartupOptions(List<Path> archivedEntries, List<Path> otherEntries, Li
                     FileLock lock = acquireLock(file)) {
                 return prepareLocked(lock, warmup);
             }
-        } catch (IOException | UncheckedIOException failure) { // unchecked: from the walk through a folder
+        } catch (IOException | UncheckedIOException failure) { // Walking a directory throws the unchecked variant.
             System.err.println("Nodes start with the unmodified class path, because the cache "
                     + warmup.cacheDirectory() + " cannot be used: " + failure);
             return withoutArchive();
         }
     }
 
-    /** Another build's rehearsal takes seconds; who holds the lock for minutes hangs. */
+    /**
+     * Acquires the cache lock with a timeout. Another build's warm-up takes seconds, so a holder that needs minutes is
+     * stuck.
+     */
     private static FileLock acquireLock(FileChannel file) throws IOException, InterruptedException {
         long deadlineNanos = System.nanoTime() + LOCK_TIMEOUT.toNanos();
         FileLock lock = file.tryLock();

@@ -1,7 +1,7 @@
 package dev.muster.testkit.process;
 
-/** What a JVM must be given when it is started, because it cannot be added later. */
+/** An optional capability that must be enabled when a JVM is launched, because it cannot be added later. */
 public enum LaunchFeature {
-    /** A wall clock that can be set: {@link JvmProcess#clock}. */
+    /** An adjustable wall clock; see {@link JvmProcess#clock}. */
     CLOCK
 }

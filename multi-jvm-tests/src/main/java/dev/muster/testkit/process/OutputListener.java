@@ -1,19 +1,19 @@
 package dev.muster.testkit.process;
 
-/** Told each line that a process writes to its standard output or standard error. */
+/** Receives each line that a forked process writes to standard output or standard error. */
 @FunctionalInterface
 public interface OutputListener {
-    /** Does nothing. */
     OutputListener NO_OP = (process, nanos, text) -> {};
 
     /**
-     * Called for the lines of one process in their order, by one thread of its own; different processes call at the same
-     * time. A listener that is slower than the output loses the oldest lines, which are in the log all the same; a line
-     * in their place tells how many.
+     * Handles one line. Each process has a dedicated thread that delivers its lines in order, and lines of different
+     * processes are delivered concurrently. A listener that falls behind loses the oldest lines and receives a line
+     * with their count instead; the log file still has them.
      *
-     * @param process the name given at launch
+     * @param process the name that the process was launched with
      * @param nanos this JVM's {@link System#nanoTime} when the line arrived
-     * @param text without its end; at most {@link dev.muster.harness.JvmOutputReader#MAX_LINE_BYTES} bytes, a longer line is broken
+     * @param text the line without its terminator; lines longer than
+     *     {@link dev.muster.harness.JvmOutputReader#MAX_LINE_BYTES} bytes are split
      */
     void onLine(String process, long nanos, String text);
 }

@@ -5,25 +5,24 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Where and with what a JVM runs: what comes before its command line, and what is added to its environment.
+ * The command prefix and extra environment variables with which a JVM is started.
  *
- * <p>A prefix must end in executing the rest in its own process, as {@code nsenter} without {@code --fork} does, so that
- * the process that is started is the JVM and a signal to it reaches the JVM.
+ * <p>A prefix must exec the rest of the command in its own process, as {@code nsenter} does without {@code --fork}, so
+ * that the started process is the JVM and signals reach it.
  *
- * @param commandPrefix for example {@code nsenter --net --target 4711 --}; empty to run the JVM as it is
- * @param environment variables that are set, in place of those of this JVM of the same name
+ * @param commandPrefix for example {@code nsenter --net --target 4711 --}, or empty to run the JVM directly
+ * @param environment variables that are added to or override those of this JVM
  */
 public record ProcessEnvironment(List<String> commandPrefix, Map<String, String> environment) {
-    /** Beside this JVM, with its environment. */
+    /** Runs the JVM directly, with the environment of this JVM. */
     public static final ProcessEnvironment INHERITED = new ProcessEnvironment(List.of(), Map.of());
 
-    /** Copies both. */
     public ProcessEnvironment {
         commandPrefix = List.copyOf(commandPrefix);
         environment = java.util.Collections.unmodifiableMap(new TreeMap<>(environment));
     }
 
-    /** This placement with one more variable; replaces one of that name. */
+    /** Returns a copy in which the variable is added or replaced. */
     public ProcessEnvironment withVariable(String variable, String value) {
         Map<String, String> variables = new TreeMap<>(environment);
         variables.put(variable, value);

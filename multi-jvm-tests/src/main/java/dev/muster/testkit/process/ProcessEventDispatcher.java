@@ -10,7 +10,10 @@ import dev.muster.testkit.stall.StallTicker;
 import java.io.IOException;
 import java.io.Serializable;
 
-/** Takes what one process tells of its own accord: beats and stalls at once, events to their listener in another thread. */
+/**
+ * Dispatches the unsolicited frames of one process. Heartbeats and stalls go to the stall monitor immediately, and
+ * events go to their listener on another thread.
+ */
 final class ProcessEventDispatcher implements AutoCloseable {
     private final String name;
     private final StallTicker.Listener stallListener;
@@ -32,7 +35,7 @@ final class ProcessEventDispatcher implements AutoCloseable {
         queue.start();
     }
 
-    /** Whether the frame was for here. */
+    /** Dispatches the frame and returns true, or returns false if it is a request or a reply. */
     boolean tryDispatch(ConductorFrame frame) throws IOException, ClassNotFoundException {
         switch (frame.kind()) {
             case BEAT -> stallListener.onHeartbeat(frame.number());
@@ -61,7 +64,7 @@ final class ProcessEventDispatcher implements AutoCloseable {
         }
     }
 
-    /** A listener that throws must not miss the next event. */
+    /** Contains exceptions, so that a failing listener still receives later events. */
     private void notifyListener(PushedEvent event) {
         try {
             listener.onEvent(event);

@@ -1,6 +1,9 @@
 package dev.muster.testkit.process;
 
-/** The forked JVM ended before it answered; whether the call took effect there is unknown. */
+/**
+ * Thrown when a forked JVM is not running or exits before it replies. If a call was in progress, it may or may not have
+ * taken effect.
+ */
 public final class ProcessGoneException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

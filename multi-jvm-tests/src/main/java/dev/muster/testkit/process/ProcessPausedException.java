@@ -1,6 +1,6 @@
 package dev.muster.testkit.process;
 
-/** The forked JVM is paused, so it cannot answer; nothing was sent to it. */
+/** Thrown when a forked JVM cannot be called because it is paused. Nothing has been sent to it. */
 public final class ProcessPausedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

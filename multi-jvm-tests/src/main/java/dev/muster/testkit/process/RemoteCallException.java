@@ -2,7 +2,10 @@ package dev.muster.testkit.process;
 
 import org.jspecify.annotations.Nullable;
 
-/** A remote call failed in the forked JVM; carries the stack trace and the causes from there. */
+/**
+ * Thrown when a remote call fails in the forked JVM. It carries the remote stack trace and causes. The caller's own
+ * stack trace is attached as a suppressed exception.
+ */
 public final class RemoteCallException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -15,7 +18,7 @@ public final class RemoteCallException extends RuntimeException {
         addSuppressed(new Throwable("called from here"));
     }
 
-    /** The class name of what the call threw. */
+    /** Returns the fully qualified class name of the exception that the call threw. */
     public String remoteType() {
         return remoteType;
     }

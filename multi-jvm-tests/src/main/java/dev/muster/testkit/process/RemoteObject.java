@@ -15,13 +15,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The conductor's side of an object that lives in a forked JVM: each method of an interface is a call there.
+ * The invocation handler of a proxy for an object in a forked JVM. Each interface method becomes a remote call.
  *
- * <p>{@code equals}, {@code hashCode} and {@code toString} are answered here: two proxies are equal if they are the same
- * object. Default methods run there, like all others.
+ * <p>{@code equals}, {@code hashCode} and {@code toString} are handled locally, and proxies are compared by identity.
+ * Default methods run remotely like all others.
  */
 final class RemoteObject implements InvocationHandler {
-    /** In the forked JVM: what was made, by number, until the JVM ends. One process has one conductor. */
+    /**
+     * Used in the forked JVM, where objects are kept until it exits. It can be static because a process has only one
+     * conductor.
+     */
     private static final Map<Long, Object> OBJECTS_BY_ID = new ConcurrentHashMap<>();
 
     private static final AtomicLong OBJECT_IDS = new AtomicLong();
@@ -49,7 +52,7 @@ final class RemoteObject implements InvocationHandler {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, remote));
     }
 
-    /** Makes the object there and keeps it. */
+    /** Creates and registers the object in the forked JVM, and returns its id. */
     private record CreateObject<T>(Class<?> type, RemoteCall<? super T, ?> factory) implements RemoteCall<T, Long> {
         @Override
         public Long call(T target) throws Exception {
@@ -64,17 +67,17 @@ final class RemoteObject implements InvocationHandler {
         }
     }
 
-    /** Runs one method there. */
+    /** Invokes one method in the forked JVM. */
     private record Invocation(
             long objectId, Class<?> type, String method, List<Class<?>> parameters, List<Object> arguments)
             implements RemoteCall<Object, Object> {
         @Override
-        @SuppressWarnings("NullAway") // null travels both ways
+        @SuppressWarnings("NullAway") // Arguments and results may be null.
         public Object call(Object target) throws Exception {
             Object instance = OBJECTS_BY_ID.get(objectId);
             try {
                 Method found = type.getMethod(method, parameters.toArray(Class<?>[]::new));
-                found.setAccessible(true); // the interface may be private to a test
+                found.setAccessible(true); // The interface may be private to a test.
                 return requireSerializableResult(found.invoke(instance, arguments.toArray()));
             } catch (InvocationTargetException thrown) {
                 if (thrown.getCause() instanceof Error error) {

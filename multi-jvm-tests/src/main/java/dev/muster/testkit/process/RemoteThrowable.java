@@ -4,14 +4,17 @@ import java.io.Serializable;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a throwable said, in a form that always travels, whatever the throwable itself holds. */
+/**
+ * A copy of a throwable's type, message, stack trace and causes. Unlike the throwable itself, it is always
+ * serializable.
+ */
 record RemoteThrowable(
         String type,
         String message,
         List<StackTraceElement> stackTrace,
         @Nullable RemoteThrowable cause) implements Serializable {
     private static final int MAX_CAUSES = 8;
-    /** Of each message; what is longer would not fit into an answer, and the caller would wait for one. */
+    /** A much longer message might not fit into a reply frame, which would leave the caller waiting. */
     private static final int MAX_MESSAGE_LENGTH = 64 * 1024;
 
     static RemoteThrowable of(Throwable thrown) {

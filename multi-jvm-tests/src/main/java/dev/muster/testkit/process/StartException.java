@@ -1,6 +1,6 @@
 package dev.muster.testkit.process;
 
-/** A forked JVM or its target did not start; the message holds the tail of its log. */
+/** Thrown when a forked JVM, or the node in it, fails to start. The message includes the tail of its log. */
 public final class StartException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

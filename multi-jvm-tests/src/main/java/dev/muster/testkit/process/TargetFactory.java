@@ -3,12 +3,13 @@ package dev.muster.testkit.process;
 import java.io.Serializable;
 
 /**
- * How a forked JVM makes its target; serialized, sent to it, and run there once.
+ * Creates the target of a forked JVM, which is the object that remote calls run against. The factory is serialized,
+ * sent to that JVM and run there once.
  *
- * @param <T> the target, closed when the conductor asks the JVM to stop
+ * @param <T> the type of the target, which is closed when the conductor stops the JVM
  */
 @FunctionalInterface
 public interface TargetFactory<T extends AutoCloseable> extends Serializable {
-    /** The started target; what this throws fails the launch. */
+    /** Creates and starts the target. An exception fails the launch. */
     T start() throws Exception;
 }

@@ -3,7 +3,7 @@ package dev.muster.testkit.process;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The stacks of all threads of the JVM it runs in. */
+/** Formats the stack traces of all threads in the current JVM. */
 final class ThreadDump {
     private ThreadDump() {}
 

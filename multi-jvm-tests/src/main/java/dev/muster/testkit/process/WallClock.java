@@ -13,18 +13,18 @@ import java.util.Optional;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * The wall clock of one process, which can be set while it runs: what {@link System#currentTimeMillis} and
- * {@link java.time.Instant#now} read there. {@link System#nanoTime}, and so every wait and timer of the JVM, goes on as
- * before, as it does when an operator or NTP sets the clock of a machine. Thread safe.
+ * The adjustable wall clock of one process, as read by {@link System#currentTimeMillis} and
+ * {@link java.time.Instant#now}. {@link System#nanoTime}, and with it all waits and timers, is unaffected, just as when
+ * an operator or NTP sets a machine's clock. Thread safe.
  *
- * <p>The C library's clock functions are replaced by those of libfaketime, preloaded at the launch
- * ({@link LaunchFeature#CLOCK}). It reads an offset from a file at each call, which makes reading the clock take some ten
- * microseconds; a cached offset would let a jump take effect at some later time.
+ * <p>libfaketime is preloaded at launch ({@link LaunchFeature#CLOCK}) and replaces the clock functions of the C
+ * library. It reads the offset from a file on every call, so reading the clock takes about ten microseconds. Caching
+ * the offset would delay the effect of a jump.
  */
 public final class WallClock {
     private static final List<Path> LIBRARY_DIRECTORIES =
             List.of(Path.of("/usr/lib"), Path.of("/usr/lib64"), Path.of("/usr/local/lib"), Path.of("/lib"));
-    /** The variant for programs with threads. */
+    /** The thread-safe variant of the library. */
     private static final String LIBRARY = "faketime/libfaketimeMT.so.1";
 
     private static final Duration TOLERANCE = Duration.ofSeconds(1);
@@ -41,7 +41,7 @@ public final class WallClock {
     }
 
     /**
-     * The placement of a process whose clock is set by {@code offsetFile}, which is made.
+     * Creates the offset file and returns an environment that preloads libfaketime with it.
      *
      * @throws org.opentest4j.TestAbortedException if libfaketime is not installed
      */
@@ -59,12 +59,12 @@ public final class WallClock {
                 .withVariable("FAKETIME_NO_CACHE", "1")
                 .withVariable("FAKETIME_DONT_FAKE_MONOTONIC", "1")
                 .withVariable("DONT_FAKE_MONOTONIC", "1")
-                // its correction of waits is for a monotonic clock that it fakes; here it would end them early
+                // This workaround assumes a faked monotonic clock. With a real one, it would end waits early.
                 .withVariable("FAKETIME_FORCE_MONOTONIC_FIX", "0")
                 .withVariable("NO_FAKE_STAT", "1");
     }
 
-    /** Below a place, or below one of its folders: Debian has one for each architecture. */
+    /** Searches each directory and its immediate subdirectories, because Debian has one for each architecture. */
     static Optional<Path> findLibrary(List<Path> directories) {
         for (Path directory : directories) {
             if (Files.isReadable(directory.resolve(LIBRARY))) {
@@ -77,13 +77,13 @@ public final class WallClock {
                     }
                 }
             } catch (IOException unreadable) {
-                // the next may be there
+                // Try the next directory.
             }
         }
         return Optional.empty();
     }
 
-    /** Seconds with three decimals and a sign. */
+    /** Formats the offset as signed seconds with three decimals. */
     static String formatOffset(Duration offset) {
         Duration length = offset.abs();
         return String.format(
@@ -95,8 +95,8 @@ public final class WallClock {
     }
 
     /**
-     * Moves the clock by that much, forward or (negative) back, in milliseconds; returns once the process reads the new
-     * time. A paused process reads it when it goes on.
+     * Moves the clock forward, or backward if {@code amount} is negative, with millisecond precision. Returns once the
+     * process reads the new time. A paused process reads it when it resumes.
      *
      * @throws ProcessGoneException if the process is not running
      */
@@ -104,12 +104,12 @@ public final class WallClock {
         setOffset(offset.plus(amount));
     }
 
-    /** How far the clock is ahead of the machine's; negative if it is behind. */
+    /** Returns how far the clock is ahead of the host's clock; negative if it is behind. */
     public synchronized Duration offset() {
         return offset;
     }
 
-    /** Takes all jumps back; returns once the process reads the machine's time. */
+    /** Undoes all jumps and returns once the process reads the host's time. */
     public synchronized void reset() throws InterruptedException {
         setOffset(Duration.ZERO);
     }

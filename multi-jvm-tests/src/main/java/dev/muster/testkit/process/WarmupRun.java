@@ -3,22 +3,23 @@ package dev.muster.testkit.process;
 import java.nio.file.Path;
 
 /**
- * What a JVM is to load once so that all later ones start faster: the classes it loaded are kept in an archive of class
- * data (AppCDS), which later JVMs map into their memory.
+ * A warm-up run that speeds up the start of later JVMs. The classes that it loads are stored in a class data sharing
+ * archive (AppCDS), which later JVMs map into memory.
  *
- * <p>An archive serves jars only. So the class path of forked JVMs is: first the jars, in their order; then the folders,
- * in their order, each packed into a jar. A class or resource that is both in a jar and in a folder is therefore taken
- * from the jar, which matters only to a test that shadows a library.
+ * <p>Such an archive supports only jars. The class path of a forked JVM therefore consists of the original jars in
+ * their order, followed by the directories in their order, each packed into a jar. As a result, a class or resource
+ * that is in both a jar and a directory is loaded from the jar. This matters only to a test that shadows a library.
  *
- * <p>One archive is made for each set of jars, and kept: a change in the folders does not outdate it, unless the start or
- * this kit themselves come from a folder, as in this kit's own build. Where none can be made, JVMs start without.
+ * <p>One archive is created and cached for each set of jars. Changes in the directories do not invalidate it, unless
+ * the target factory or the kit itself is loaded from a directory, as in the kit's own build. If no archive can be
+ * created, JVMs start without one.
  *
- * @param targetFactory is started in a JVM of its own and closed again; it should do what targets do at their start
- * @param cacheDirectory the folder for archives and packed folders, for example {@code target/cluster-cache}; several builds may
- *     share it
+ * @param targetFactory starts a target in the warm-up JVM, which is then closed; it should do what real targets do at
+ *     startup
+ * @param cacheDirectory the directory for archives and packed jars, such as {@code target/cluster-cache}; several
+ *     builds may share it
  */
 public record WarmupRun(TargetFactory<? extends AutoCloseable> targetFactory, Path cacheDirectory) {
-    /** Makes the folder absolute. */
     public WarmupRun {
         cacheDirectory = cacheDirectory.toAbsolutePath().normalize();
     }

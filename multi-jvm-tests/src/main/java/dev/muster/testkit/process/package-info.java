@@ -1,4 +1,7 @@
-/** Forked JVMs that start a target object and run calls on it, told to by a conductor over a private Unix-domain socket. */
+/**
+ * Forks JVMs and runs code in them. A conductor in the test's JVM controls each process over a private Unix domain
+ * socket. The process creates one <em>target</em> object, such as a node, and runs remote calls against it.
+ */
 @NullMarked
 package dev.muster.testkit.process;
 

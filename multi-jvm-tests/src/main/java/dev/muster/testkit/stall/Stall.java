@@ -3,14 +3,13 @@ package dev.muster.testkit.stall;
 import java.time.Duration;
 
 /**
- * A time in which a process, or the test's own JVM, did not get to run, though the kit did not hold it.
+ * A period in which a forked JVM or the test's own JVM did not run, and which the kit did not cause.
  *
- * @param source the process as {@code n1 (pid 4711)}, or {@code conductor}
- * @param startNanos when it began, by {@link System#nanoTime}
- * @param lengthNanos how long it lasted, or has lasted so far
+ * @param source the JVM, such as {@code n1 (pid 4711)} or {@code conductor}
+ * @param startNanos the {@link System#nanoTime} at which the stall began
+ * @param lengthNanos its length, or its length so far if it is ongoing
  */
 public record Stall(String source, long startNanos, long lengthNanos) {
-    /** How long it lasted, or has lasted so far. */
     public Duration length() {
         return Duration.ofNanos(lengthNanos);
     }

@@ -5,15 +5,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How long this JVM, or a process it started, stood still without being told to: stopped from outside, starved by other
- * work on the machine, in a long garbage collection. Thread safe.
+ * Monitors this JVM and the processes that it launched for unplanned stalls, such as an external SIGSTOP, CPU
+ * starvation or a long garbage collection. Thread safe.
  *
- * <p>Each JVM looks every 10 ms whether it runs; a stall counts from 100 ms on. A process that is stopped, and stays so,
- * is seen one second later by the beats that no longer come. The times in which the kit pauses a process or limits its
- * processor time do not count.
+ * <p>A thread in each JVM wakes every 10 ms, and a delay of at least 100 ms counts as a stall. A process that stays
+ * stopped is detected after one second without heartbeats. Periods in which the kit pauses a process or limits its CPU
+ * time, called injections, do not count.
  */
 public final class StallMonitor implements AutoCloseable {
-    /** This JVM's name among the sources. */
+    /** The source name of this JVM. */
     public static final String CONDUCTOR_SOURCE = "conductor";
 
     private final StallTracker stalls = new StallTracker(System.nanoTime());
@@ -23,12 +23,12 @@ public final class StallMonitor implements AutoCloseable {
         ticker = StallTicker.start(listenerFor(CONDUCTOR_SOURCE));
     }
 
-    /** Begins to watch this JVM. */
+    /** Starts monitoring this JVM. */
     public static StallMonitor start() {
         return new StallMonitor();
     }
 
-    /** Takes what one source tells. */
+    /** Returns a listener that records the heartbeats and stalls of one source. */
     public StallTicker.Listener listenerFor(String source) {
         return new StallTicker.Listener() {
             @Override
@@ -60,24 +60,24 @@ public final class StallMonitor implements AutoCloseable {
     }
 
     /**
-     * By how much a deadline that began at {@code sinceNanos} is to be moved, as of now: how long since then at least one
-     * source stood still.
+     * Returns the total time since {@code sinceNanos} during which at least one source was stalled. Deadlines are
+     * extended by this amount.
      */
     public synchronized Duration totalStallTimeSince(long sinceNanos) {
         return Duration.ofNanos(stalls.totalStallNanos(sinceNanos, System.nanoTime()));
     }
 
-    /** The longest stall since {@code sinceNanos}, one that is not over included. */
+    /** Returns the longest stall since {@code sinceNanos}, including ongoing ones. */
     public synchronized Optional<Stall> longestStallSince(long sinceNanos) {
         return stalls.longestUnplannedStall(sinceNanos, System.nanoTime());
     }
 
-    /** All stalls since {@code sinceNanos}, in the order of their beginnings. */
+    /** Returns all stalls since {@code sinceNanos}, ordered by start time. */
     public synchronized List<Stall> stallsSince(long sinceNanos) {
         return stalls.unplannedStalls(sinceNanos, System.nanoTime());
     }
 
-    /** Ends the watch of this JVM; what is known stays. */
+    /** Stops monitoring this JVM. Recorded stalls remain available. */
     @Override
     public void close() {
         ticker.close();

@@ -4,22 +4,22 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Wakes every 10 ms in a thread of its own and tells how late that was: what holds this thread up holds up the JVM, or the
- * machine. Costs about a thousandth of a processor.
+ * Detects stalls by waking a dedicated thread every 10 ms and measuring how late it runs. Anything that delays this
+ * thread is assumed to delay the whole JVM or host. It uses about 0.1% of one processor.
  */
 public final class StallTicker implements AutoCloseable {
-    /** The least lateness that is told. */
+    /** The shortest delay that is reported as a stall. */
     static final Duration STALL_THRESHOLD = Duration.ofMillis(100);
 
     private static final long PERIOD_NANOS = Duration.ofMillis(10).toNanos();
     private static final long HEARTBEAT_INTERVAL_NANOS = Duration.ofMillis(200).toNanos();
 
-    /** Told by the ticker's thread; must not wait. */
+    /** Receives reports on the ticker's thread, and must not block. */
     public interface Listener {
-        /** The thread runs; about five times a second. */
+        /** Called about five times per second while the thread runs. */
         void onHeartbeat(long nowNanos);
 
-        /** The thread ran {@code lengthNanos} later than it should have, at {@code startNanos}. */
+        /** Called when the thread, which was due at {@code startNanos}, ran {@code lengthNanos} late. */
         void onStall(long startNanos, long lengthNanos);
     }
 
@@ -27,7 +27,9 @@ public final class StallTicker implements AutoCloseable {
     private final Thread thread;
     private volatile boolean isClosed;
 
-    @SuppressWarnings("ThreadPriorityCheck") // nothing relies on it; where it works, what is measured is the machine's
+    // Nothing depends on the priority. Where it has an effect, it keeps other threads of this JVM from distorting the
+    // measurement.
+    @SuppressWarnings("ThreadPriorityCheck")
     private StallTicker(Listener listener) {
         this.listener = listener;
         this.thread = new Thread(this::run, "muster-testkit ticker");
@@ -65,14 +67,14 @@ public final class StallTicker implements AutoCloseable {
         return nowNanos;
     }
 
-    /** Ends soon; does not wait for that. */
+    /** Signals the thread to stop, without waiting for it. */
     @Override
     public void close() {
         isClosed = true;
         LockSupport.unpark(thread);
     }
 
-    /** Ends, and waits for that, but not longer than {@code timeout}. */
+    /** Stops the thread and waits up to {@code timeout} for it to exit. */
     public void closeAndJoin(Duration timeout) throws InterruptedException {
         close();
         thread.join(timeout.toMillis());

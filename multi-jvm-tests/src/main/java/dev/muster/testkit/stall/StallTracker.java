@@ -10,26 +10,29 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stalls of several sources, and which of them a test brought about itself. Not thread safe: {@link StallMonitor} owns
- * one. All times are of one monotonic clock.
+ * Records the stalls of several JVMs, called sources, and excludes those that the test injected. All times come from
+ * one monotonic clock. Not thread safe; {@link StallMonitor} guards it.
  *
- * <p>A source tells each stall when it is over, and beats while it runs. A source that beat once, and then not for
- * {@link #HEARTBEAT_TIMEOUT}, is in a stall that is not over: somebody stopped it, and it still is.
+ * <p>A source sends heartbeats while it runs, and reports each stall after it is over. A source that has sent a
+ * heartbeat and then none for {@link #HEARTBEAT_TIMEOUT} is considered to be in an ongoing stall.
  *
- * <p>Of a stall, what lies in a time of injection, or in the {@link #INJECTION_GRACE_PERIOD} after it, does not count, and of what is left
- * only pieces of at least {@link StallTicker#STALL_THRESHOLD} do: pausing a process, and letting it go on, take a moment.
+ * <p>The parts of a stall that fall within an injection, or within the {@link #INJECTION_GRACE_PERIOD} after it, are
+ * ignored. Of the remainder, only pieces of at least {@link StallTicker#STALL_THRESHOLD} count, because pausing and
+ * resuming a process takes a moment.
  */
 final class StallTracker {
-    /** Without a beat for that long, a source is held to stand still. */
+    /** A source without a heartbeat for this long counts as stalled. */
     static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(1);
 
-    /** How long the effects of an injection are put down to it after its end. */
+    /** The time after an injection during which delays are still attributed to it. */
     static final Duration INJECTION_GRACE_PERIOD = Duration.ofMillis(500);
 
-    /** How many stalls, and how many injections, are kept for each source; beyond that the oldest are forgotten. */
+    /**
+     * The limit on the stalls, and separately on the injections, kept for each source. The oldest are discarded first.
+     */
     static final int MAX_SPANS_PER_SOURCE = 10_000;
 
-    /** From the first time to the second, in nanoseconds since this object was made. */
+    /** A time interval, in nanoseconds since this tracker was created. */
     private record Span(long from, long to) {
         long length() {
             return to - from;
@@ -44,20 +47,18 @@ final class StallTracker {
     }
 
     private final long originNanos;
-    /** Sorted, so that equal histories give equal answers. */
+    /** Sorted, so that results are deterministic. */
     private final Map<String, SourceState> sources = new TreeMap<>();
 
-    /** Nothing has happened. */
     StallTracker(long nowNanos) {
         originNanos = nowNanos;
     }
 
-    /** The source runs now. */
     void onHeartbeat(String source, long nowNanos) {
         stateOf(source).lastHeartbeat = sinceOrigin(nowNanos);
     }
 
-    /** The source is gone: it beats no more, and nothing holds it. */
+    /** Records that the source has exited, which ends its ongoing stall and injection, if any. */
     void onSourceEnded(String source, long nowNanos) {
         SourceState state = stateOf(source);
         Span silence = ongoingStall(state, sinceOrigin(nowNanos));
@@ -68,7 +69,7 @@ final class StallTracker {
         endInjection(source, nowNanos);
     }
 
-    /** The source did not run from {@code startNanos} for {@code lengthNanos}, and then did. */
+    /** Records a completed stall. */
     void onStall(String source, long startNanos, long lengthNanos) {
         SourceState state = stateOf(source);
         long from = sinceOrigin(startNanos);
@@ -78,7 +79,7 @@ final class StallTracker {
         }
     }
 
-    /** What keeps the source from running from now on is the test's own doing. Does nothing if it already is. */
+    /** Records that the test is now deliberately slowing the source. Does nothing if an injection is already active. */
     void beginInjection(String source, long nowNanos) {
         SourceState state = stateOf(source);
         if (state.injectedSince == null) {
@@ -86,7 +87,7 @@ final class StallTracker {
         }
     }
 
-    /** What began at {@link #beginInjection} is over. Does nothing if nothing began. */
+    /** Ends the source's active injection, if there is one. */
     void endInjection(String source, long nowNanos) {
         SourceState state = stateOf(source);
         if (state.injectedSince != null) {
@@ -95,10 +96,7 @@ final class StallTracker {
         }
     }
 
-    /**
-     * By how much a deadline that began at {@code sinceNanos} is to be moved: how long since then at least one source stood
-     * still that the test did not hold.
-     */
+    /** Returns the total time since {@code sinceNanos} during which at least one source was in an unplanned stall. */
     long totalStallNanos(long sinceNanos, long nowNanos) {
         long total = 0;
         long coveredTo = sinceOrigin(sinceNanos);
@@ -113,12 +111,12 @@ final class StallTracker {
         return total;
     }
 
-    /** The longest stall since {@code sinceNanos} that the test did not bring about, one that is not over included. */
+    /** Returns the longest unplanned stall since {@code sinceNanos}, including ongoing ones. */
     Optional<Stall> longestUnplannedStall(long sinceNanos, long nowNanos) {
         return unplannedStalls(sinceNanos, nowNanos).stream().max(Comparator.comparingLong(Stall::lengthNanos));
     }
 
-    /** The pieces that count, cut at {@code sinceNanos}, in the order of their beginnings. */
+    /** Returns the unplanned stalls, clipped to start at {@code sinceNanos} and ordered by start time. */
     List<Stall> unplannedStalls(long sinceNanos, long nowNanos) {
         List<Stall> found = new ArrayList<>();
         sources.forEach((name, sourceState) -> unplannedSpans(sourceState, sinceOrigin(nowNanos)).stream()
@@ -138,7 +136,10 @@ final class StallTracker {
         return subtractInjections(pieces, sourceState, now);
     }
 
-    /** The stall that a source without beats is in; pieces of it that the test brought about still have to go. */
+    /**
+     * Returns the ongoing stall of a source whose heartbeats have stopped, or null. The caller must still subtract
+     * injections from it.
+     */
     private static @Nullable Span ongoingStall(SourceState sourceState, long now) {
         Long lastHeartbeat = sourceState.lastHeartbeat;
         if (lastHeartbeat == null) {

@@ -1,4 +1,4 @@
-/** When a JVM did not get to run, though no test held it. */
+/** Detects stalls: periods in which a JVM did not run even though the test had not paused or limited it. */
 @NullMarked
 package dev.muster.testkit.stall;
 

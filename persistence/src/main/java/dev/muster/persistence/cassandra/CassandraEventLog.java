@@ -26,21 +26,26 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The event log of the Cassandra journal. It finds the seconds in which a type has stored events ({@link IndexFollower}), then their
- * index entries, then the events ({@link IndexedEventReader}). The last two steps run in parallel and keep the order. It stays about a
- * second behind, because a second has to be over before it is read.
+ * The event log of the Cassandra journal. Obtain it with {@link EventLog#of}.
+ *
+ * <p>The stream finds the seconds in which the entity type has stored events ({@link IndexFollower}), loads their index
+ * entries, and then loads the events ({@link IndexedEventReader}). The last two steps run in parallel and preserve
+ * order. The stream lags by about a second, because a second must be over before it can be read.
  */
 public final class CassandraEventLog implements EventLog {
     private static final int PARALLEL_SECONDS = 16;
 
-    /** The 16 stripes of a consumer run side by side, and every entry in flight holds its payloads. */
+    /**
+     * Kept low because the 16 stripes of a consumer run in parallel, and every entry in flight holds its payloads in
+     * memory.
+     */
     private static final int PARALLEL_ENTRIES_PER_STRIPE = 8;
 
     private static final int PARALLEL_ENTRIES = 32;
     private static final int MAX_REQUESTS_PER_NODE = 64;
     private static final Duration IDLE_CLOSE_INTERVAL = Duration.ofMinutes(1);
 
-    /** A stream remembers the last event of this many entities; an event of another one may be delivered again. */
+    /** How many entities a stream tracks for deduplication. Events of an evicted entity may be delivered again. */
     private static final int MAX_TRACKED_ENTITIES = 100_000;
 
     private final CassandraSession session;
@@ -50,7 +55,10 @@ public final class CassandraEventLog implements EventLog {
     private final IndexedEventReader eventReader;
     private final Map<String, IndexFollower> followers = new ConcurrentHashMap<>();
 
-    /** Uses the session of the actor system. For {@link EventLog#of}. */
+    /**
+     * Creates an event log on the actor system's Cassandra session. {@link EventLog#of} calls this constructor by
+     * reflection.
+     */
     public CassandraEventLog(ExtendedActorSystem system) {
         this(system, StoreClock.of(system));
     }
@@ -125,7 +133,10 @@ public final class CassandraEventLog implements EventLog {
         }
     }
 
-    /** Passes over what this stream has given before: some events are indexed twice. */
+    /**
+     * Returns a stateful function that drops events this stream has already delivered, because some events are indexed
+     * twice.
+     */
     private static Function<EntityEvent<Object>, Iterable<EntityEvent<Object>>> newDeduplicator(CassandraOffset start) {
         Map<String, Long> lastDelivered = new LastDeliveredCache();
         lastDelivered.put(start.persistenceId(), start.sequenceNr());
@@ -138,7 +149,7 @@ public final class CassandraEventLog implements EventLog {
         };
     }
 
-    /** The last event that was given of each entity; forgets those that were asked for longest ago. */
+    /** An LRU map from persistence id to the last delivered sequence number. */
     private static final class LastDeliveredCache extends LinkedHashMap<String, Long> {
         LastDeliveredCache() {
             super(16, 0.75f, true);

@@ -12,7 +12,7 @@ import dev.muster.persistence.FencedException;
 import dev.muster.persistence.RevisionConflictException;
 import dev.muster.persistence.plugin.PluginFutures;
 
-/** What a failure says about the write that failed. */
+/** Classifies driver errors by whether the failed write may have been applied, and describes them for operators. */
 final class CassandraFailures {
     private CassandraFailures() {}
 
@@ -54,7 +54,10 @@ final class CassandraFailures {
                 + "). Check the servers and the replication factor with: nodetool status " + keyspace;
     }
 
-    /** What to report when a write was unclear and the question what became of it failed: a refusal is an answer, all else is none. */
+    /**
+     * Chooses the error to report when a write had an unknown outcome and its retry failed too. A rejected retry proves
+     * that the write was not applied; after any other error the outcome is still unknown.
+     */
     static Throwable chooseFailureAfterRetry(Throwable unknownOutcome, Throwable retryFailure) {
         Throwable retryCause = PluginFutures.unwrap(retryFailure);
         boolean isRejection = retryCause instanceof FencedException || retryCause instanceof RevisionConflictException;

@@ -33,11 +33,14 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.Future;
 
 /**
- * The journal plugin. Recovery takes the fence of the persistence id, and each write is stored only while it is held; {@link FencedLog}
- * does both. What one actor hands over at once is stored as a whole or not at all, save for events that cannot be serialized, which are
- * rejected alone.
+ * The Pekko journal plugin for Cassandra. Select it with {@code pekko.persistence.journal.plugin =
+ * "muster.persistence.cassandra.journal"}.
  *
- * <p>Whoever has events deleted up to a number that is still to come has their id count on from there.
+ * <p>Recovery acquires the fence of the persistence id, and a write succeeds only while that fence is held;
+ * {@link FencedLog} implements both. The events that an actor submits together are stored atomically, except that a
+ * write whose events cannot be serialized is rejected individually.
+ *
+ * <p>Deleting events up to a sequence number above the highest stored one makes the id continue from that number.
  */
 public final class CassandraJournal extends AsyncWriteJournal {
     private static final String SELECT_SNAPSHOT =
@@ -51,7 +54,7 @@ public final class CassandraJournal extends AsyncWriteJournal {
     private final PartitionStore partitions = new CassandraPartitionStore(session);
     private final StoreClock clock = StoreClock.of(context().system());
     private final IndexWriter indexWriter = new IndexWriter(new EventIndexTables(session), clock);
-    /** Whether anybody may read the events of a whole type. */
+    /** Whether the event log is enabled. If it is not, writes skip the event index. */
     private final boolean isEventLogEnabled =
             context().system().settings().config().hasPath("muster.persistence.cassandra.journal.event-log");
 
@@ -71,7 +74,7 @@ public final class CassandraJournal extends AsyncWriteJournal {
                                     metrics::countUnclear,
                                     lostWrites::report))));
 
-    /** Uses the session of the actor system. For Pekko, which calls it by reflection. */
+    /** Creates the journal on the actor system's Cassandra session. Pekko calls this constructor by reflection. */
     public CassandraJournal() {}
 
     @Override
@@ -82,7 +85,7 @@ public final class CassandraJournal extends AsyncWriteJournal {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
+    @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public Future<@Nullable Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
         return PluginFutures.toScalaVoid(SerializedWrites.recordMetrics(
                 metrics,
@@ -91,7 +94,7 @@ public final class CassandraJournal extends AsyncWriteJournal {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
+    @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public Future<@Nullable Void> doAsyncReplayMessages(
             String persistenceId, long fromSequenceNr, long toSequenceNr, long max, Consumer<PersistentRepr> callback) {
         CassandraReplay replay = new CassandraReplay(session, serialization, persistenceId, max, callback);
@@ -119,7 +122,10 @@ public final class CassandraJournal extends AsyncWriteJournal {
                                 : CompletableFuture.completedFuture(highest))));
     }
 
-    /** Fails if events are deleted that the recovering entity needs, because a snapshot has them which it did not load. */
+    /**
+     * Fails with {@link OutdatedSnapshotException} if the recovery needs events that were deleted in favor of a
+     * snapshot newer than the one it loaded.
+     */
     private CompletableFuture<Boolean> requireNewestSnapshot(
             String persistenceId, long fromSequenceNr, long deletedTo) {
         return deletedTo < fromSequenceNr
@@ -142,11 +148,13 @@ public final class CassandraJournal extends AsyncWriteJournal {
 
     private CompletableFuture<Boolean> writeIndexed(
             FencedLog log, WriteClock writeClock, List<SerializedEvent> events) {
-        // Also without an entry: recovery by an earlier release finds the start of the last write by its time.
+        // Unindexed writes need this timestamp too: recovery by an earlier release uses it to find the start of the
+        // last write.
         long millis = writeClock.nextMillis(clock.millis());
         List<SerializedEvent> timestamped =
                 events.stream().map(event -> event.withTimestamp(millis)).toList();
-        // The index lists only events: a reader reports a gap for whatever it lists and the journal has deleted.
+        // Bookkeeping entries are not indexed, because a reader reports a gap for every indexed entry that has been
+        // deleted.
         List<SerializedEvent> indexed = events.stream()
                 .filter(event -> !BookkeepingEntries.isBookkeeping(event.payload()))
                 .toList();
@@ -170,7 +178,10 @@ public final class CassandraJournal extends AsyncWriteJournal {
                 .thenApply(entry -> true);
     }
 
-    /** Indexes the last stored write once more, unless it is deleted, as it may not have been acknowledged, and goes on from its time. */
+    /**
+     * Indexes the last stored write again, because its writer may have failed before indexing it, and advances the
+     * write clock to its timestamp. Does nothing if that write has been deleted.
+     */
     private CompletableFuture<Boolean> reindexLastWrite(WriteClock writeClock, FencedLog log) {
         long highest = log.tail().highestSequenceNr();
         return highest <= log.tail().head().deletedTo()
@@ -195,13 +206,19 @@ public final class CassandraJournal extends AsyncWriteJournal {
         return isEventLogEnabled && EventIndex.isIndexed(persistenceId);
     }
 
-    /** To be asked by the journal's actor. Whoever writes without having recovered begins with the write. */
+    /**
+     * Registers the sender if it writes without having recovered. Must run on the journal's actor, because it calls
+     * {@code sender()}.
+     */
     private WriterState getOrRegisterWriter(String persistenceId) {
         WriterState known = writers.get(persistenceId);
         return known == null ? writers.register(sender(), persistenceId) : known;
     }
 
-    /** Persistence ids of entities begin with the name of their type. Muster's own logs need the fence on every write. */
+    /**
+     * An entity's persistence id starts with its type name, which selects the mode. Muster's internal logs are always
+     * fenced on every write.
+     */
     private FencingMode fencingModeFor(String persistenceId) {
         int end = persistenceId.indexOf('|');
         String type = end < 0 ? persistenceId : persistenceId.substring(0, end);
@@ -211,13 +228,17 @@ public final class CassandraJournal extends AsyncWriteJournal {
                 : FencingMode.AT_RECOVERY;
     }
 
-    /** What a journal holds for an id that is written here. Thread safe. */
+    /** The journal's state for one persistence id that is written on this node. Thread safe. */
     static final class WriterState {
         private final Supplier<CompletableFuture<FencedLog>> logFactory;
         private final WriteClock writeClock;
         private @Nullable CompletableFuture<FencedLog> log;
 
-        /** @param logFactory makes the log, which needs the store; asked again if that fails */
+        /**
+         * Creates the state without opening the log.
+         *
+         * @param logFactory opens the log, which requires a reachable store; called again after a failure
+         */
         WriterState(String persistenceId, Supplier<CompletableFuture<FencedLog>> logFactory) {
             this.logFactory = logFactory;
             this.writeClock = new WriteClock(persistenceId);
@@ -237,22 +258,25 @@ public final class CassandraJournal extends AsyncWriteJournal {
         }
     }
 
-    /** The last events of an id, which were stored together: they have consecutive numbers and one time. Both numbers are 0 if the write holds only bookkeeping. */
+    /**
+     * The most recent atomic write of a persistence id, recognized by the timestamp that its entries share.
+     * {@code first} and {@code last} are the sequence numbers of its events, or 0 if it contains only bookkeeping
+     * entries.
+     */
     record LastWrite(long first, long last, long millis) {
-        /** There are no events. */
+        /** The result for a partition without entries. */
         static final LastWrite NONE = new LastWrite(0, 0, 0);
 
         private static final String SELECT_EVENTS =
                 "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest FROM ${keyspace}.event"
                         + " WHERE persistence_id = ? AND partition_nr = ? ORDER BY sequence_nr DESC";
-        /** The last event and the one before: mostly they were not stored together. */
+        /** Most writes contain one event, so two rows usually suffice to find the start of the last write. */
         private static final int PAGE_SIZE = 2;
 
         boolean hasEvents() {
             return last > 0;
         }
 
-        /** Finds the last write in a partition. */
         static CompletableFuture<LastWrite> read(CassandraSession session, PartitionKey partition) {
             return session.bind(SELECT_EVENTS, partition.persistenceId(), partition.partitionNr())
                     .thenCompose(query -> session.execute(query.setPageSize(PAGE_SIZE)))

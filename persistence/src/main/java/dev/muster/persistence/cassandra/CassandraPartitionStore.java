@@ -18,7 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.jspecify.annotations.Nullable;
 
-/** The partitions of the table of events. */
+/**
+ * Implements {@link PartitionStore} on the {@code event} table, using lightweight transactions on its static columns.
+ */
 final class CassandraPartitionStore implements PartitionStore {
     private static final String WHERE_PARTITION = " WHERE persistence_id = ? AND partition_nr = ?";
     private static final String SELECT_HEAD =
@@ -141,7 +143,7 @@ final class CassandraPartitionStore implements PartitionStore {
                 : Arrays.asList(head.epoch(), head.highestSequenceNr(), head.openedAt(), head.deletedTo());
     }
 
-    /** What is absent stays unset, as a null would leave a tombstone. */
+    /** Absent metadata is left unset, because binding null would write a tombstone. */
     private static @Nullable Object[] eventValues(PartitionKey partition, long epoch, SerializedEvent encoded) {
         PersistentRepr event = encoded.event();
         List<@Nullable Object> values = new ArrayList<>(List.of(

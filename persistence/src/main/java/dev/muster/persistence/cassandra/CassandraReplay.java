@@ -22,7 +22,7 @@ import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.serialization.Serialization;
 import org.jspecify.annotations.Nullable;
 
-/** Feeds the events of one persistence id to a consumer, in order and page by page. Used once. */
+/** Replays the events of one persistence id to a consumer, in order and page by page. Each instance is used once. */
 final class CassandraReplay {
     private static final String SELECT_EVENTS =
             "SELECT sequence_nr, writer_uuid, adapter_manifest, timestamp, serializer_id,"
@@ -34,14 +34,11 @@ final class CassandraReplay {
     private final String persistenceId;
     private final Consumer<PersistentRepr> consumer;
     private long remaining;
-    /** Set while a recovery checks for holes. */
+    /** Non-null only during a recovery that checks for holes in the sequence numbers. */
     private @Nullable LostWriteRegistry lossRegistry;
 
     private long nextSequenceNr;
 
-    /**
-     * @param maxEvents how many events to feed at most
-     */
     CassandraReplay(
             CassandraSession session,
             Serialization serialization,
@@ -56,8 +53,8 @@ final class CassandraReplay {
     }
 
     /**
-     * Feeds the events that a recovery needs, after {@code log} has taken the fence. Fails at the first hole that the operator has not
-     * accepted, before it feeds any later event.
+     * Replays the events that a recovery needs, after {@code log} has acquired the fence. Fails at the first hole that
+     * the operator has not accepted, before delivering any later event.
      */
     CompletableFuture<Boolean> replayForRecovery(
             FencedLog log, long fromSequenceNr, long toSequenceNr, LostWriteRegistry lostWrites) {
@@ -76,7 +73,7 @@ final class CassandraReplay {
                         : failedFuture(failure));
     }
 
-    /** A later owner may have deleted the missing events during this replay, which is no loss. */
+    /** Checks whether a later owner deleted the missing events during this replay, in which case they are not lost. */
     private CompletableFuture<Boolean> confirmLoss(
             LostWritesException loss, FencedLog log, long fromSequenceNr, LostWriteRegistry lostWrites) {
         return log.readDeletedTo(nextSequenceNr)
@@ -96,7 +93,7 @@ final class CassandraReplay {
         }
     }
 
-    /** Feeds the events between two sequence numbers, both included, of a log whose last partition is known. */
+    /** Replays an inclusive range of sequence numbers from a log whose last partition is known. */
     CompletableFuture<Boolean> replayUpToTail(FencedLog log, Tail tail, long fromSequenceNr, long toSequenceNr) {
         CompletableFuture<Long> first = fromSequenceNr > tail.head().openedAt()
                 ? completedFuture(tail.partitionNr())
@@ -104,7 +101,7 @@ final class CassandraReplay {
         return first.thenCompose(number -> replayPartitions(number, tail.partitionNr(), fromSequenceNr, toSequenceNr));
     }
 
-    /** Feeds the events between two sequence numbers, both included, that are in a range of partitions. */
+    /** Replays an inclusive range of sequence numbers from an inclusive range of partitions. */
     CompletableFuture<Boolean> replayPartitions(
             long partition, long lastPartition, long fromSequenceNr, long toSequenceNr) {
         if (remaining <= 0 || partition > lastPartition || fromSequenceNr > toSequenceNr) {

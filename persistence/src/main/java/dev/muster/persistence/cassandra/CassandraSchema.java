@@ -22,22 +22,22 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The tables: their statements, whether they are there, and making them. */
+/** Creates Muster's Cassandra tables from {@code schema.cql}, and verifies that they exist in the expected version. */
 public final class CassandraSchema {
-    /** The version this code reads and writes. */
+    /** The schema version that this release reads and writes. */
     static final int VERSION = 2;
 
-    /** How the keyspaces of development keep things: once. */
+    /** The replication of development keyspaces that a node creates itself. */
     private static final String SINGLE_REPLICA = "{'class': 'SimpleStrategy', 'replication_factor': 1}";
 
-    /** How far the clocks of nodes may be behind that of who makes the tables. */
+    /** How far a node's clock may lag behind the clock of the process that creates the tables. */
     private static final Duration MAX_CLOCK_LAG = Duration.ofMinutes(5);
 
     private static final Duration SCHEMA_TIMEOUT = Duration.ofSeconds(30);
 
     private CassandraSchema() {}
 
-    /** The statements that make the tables, with comments, as a file for {@code cqlsh}. */
+    /** Returns the commented CQL script that creates the keyspace and tables, suitable for {@code cqlsh}. */
     public static String renderScript(String keyspace, String replication) {
         try (InputStream resource =
                 CassandraSchema.class.getResourceAsStream("/dev/muster/persistence/cassandra/schema.cql")) {
@@ -55,8 +55,8 @@ public final class CassandraSchema {
     }
 
     /**
-     * Runs the script, which leaves existing tables as they are. One server coordinates all schema changes, so that each
-     * sees the previous ones. Rows are written only after the other servers have had time to receive the tables.
+     * Runs the script, which leaves existing tables as they are. One server coordinates all schema changes, so that
+     * each sees the previous ones. Rows are written only after the other servers have had time to receive the tables.
      *
      * @return whether all running servers agreed on the schema within the driver's time limit
      */
@@ -94,7 +94,10 @@ public final class CassandraSchema {
                 .setTimeout(SCHEMA_TIMEOUT);
     }
 
-    /** Finds the tables, or makes them if the settings say so; fails with a sentence that says what to do. */
+    /**
+     * Returns the store's identity, first creating missing tables if the settings allow it. A failure's message gives
+     * the remedy.
+     */
     static CompletableFuture<StoreIdentity> verifyOrCreate(CqlSession session, CassandraSettings settings) {
         return readIdentity(session, settings).exceptionallyCompose(failure -> {
             if (!indicatesMissingTables(failure)) {
@@ -154,6 +157,6 @@ public final class CassandraSchema {
         return cause instanceof InvalidQueryException || cause instanceof MissingTablesException;
     }
 
-    /** The table is there, but what it should say is not: somebody is just making it. */
+    /** The {@code store} table exists but has no row yet, because another process is still creating the schema. */
     private static final class MissingTablesException extends IllegalStateException {}
 }

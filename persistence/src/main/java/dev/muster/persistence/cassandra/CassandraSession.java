@@ -41,7 +41,7 @@ final class CassandraSession implements Extension {
         system.registerOnTermination(sessions::close);
     }
 
-    /** The session of an actor system. */
+    /** Returns the session of an actor system. */
     static CassandraSession of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }
@@ -50,37 +50,39 @@ final class CassandraSession implements Extension {
         return settings;
     }
 
-    /** Where work beyond a few instructions runs, rather than in the driver's threads. */
+    /** Returns the executor for non-trivial work, which must not run on the driver's threads. */
     Executor executor() {
         return executor;
     }
 
-    /** The tables this session works on. */
+    /** Returns the identity of the connected keyspace, opening the session if necessary. */
     CompletableFuture<StoreIdentity> storeIdentity() {
         return sessions.getOrOpen().thenApply(OpenSession::storeIdentity);
     }
 
-    /** The statement with these values; those that are missing at the end stay unset. */
+    /** Prepares a statement and binds values to it. Trailing variables without a value stay unset. */
     CompletableFuture<BoundStatement> bind(String cql, @Nullable Object... values) {
         return prepare(cql).thenApply(statement -> statement.bind(values));
     }
 
-    /** Runs a statement that does the same if it is repeated, which the driver then may. */
+    /** Executes an idempotent statement, which the driver may retry. */
     CompletableFuture<AsyncResultSet> execute(Statement<?> statement) {
         return executeInProfile(statement.setIdempotent(true));
     }
 
-    /** The same for a statement with these values. */
+    /** Binds and executes an idempotent statement. */
     CompletableFuture<AsyncResultSet> execute(String cql, @Nullable Object... values) {
         return bind(cql, values).thenCompose(this::execute);
     }
 
-    /** Runs a query for what may be large, and so take longer than all others. */
+    /** Executes a query that may return large payloads, using the profile with the longer timeout. */
     CompletableFuture<AsyncResultSet> executeLargeRead(Statement<?> query) {
         return executeInProfile(query.setIdempotent(true), DriverSettings.READS_PROFILE);
     }
 
-    /** Runs a query that sees every conditional write before it, after completing those that were cut short. */
+    /**
+     * Executes a query at serial consistency. It completes any interrupted conditional write and sees all earlier ones.
+     */
     CompletableFuture<AsyncResultSet> executeSerialRead(Statement<?> query) {
         return sessions.getOrOpen()
                 .thenCompose(open ->
@@ -89,11 +91,13 @@ final class CassandraSession implements Extension {
     }
 
     /**
-     * Runs a conditional write, which must be one that cannot be applied twice. If its coordinator fails, the driver
-     * repeats it on another server. The repetition is refused if the first attempt was applied, so a refusal proves that
-     * nothing was written only if no error in the result's execution info is {@link CassandraFailures#mayHaveBeenWritten}.
+     * Executes a conditional write whose condition must prevent it from being applied twice. If the coordinator fails,
+     * the driver retries on another server. That retry is rejected if the first attempt was applied, so a rejection
+     * proves that nothing was written only if no error in the result's execution info satisfies
+     * {@link CassandraFailures#mayHaveBeenWritten}.
      *
-     * @param description names the write in the {@link UnknownOutcomeException} with which the future fails if it may have been applied
+     * @param description names the write in the {@link UnknownOutcomeException} with which the future fails if the
+     *     write may have been applied
      */
     CompletableFuture<AsyncResultSet> executeConditional(Statement<?> write, String description) {
         return executeInProfile(write.setIdempotent(true), DriverSettings.CONDITIONAL_PROFILE)

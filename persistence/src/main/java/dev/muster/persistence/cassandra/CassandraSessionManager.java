@@ -26,7 +26,7 @@ final class CassandraSessionManager {
 
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(3);
 
-    /** How long an outage lasts before a new session is tried, and the pause between such attempts. */
+    /** How long an outage must last before a new session is tried, and the delay between such attempts. */
     private static final Duration RECONNECT_BACKOFF = Duration.ofSeconds(10);
 
     private final CassandraSettings settings;
@@ -68,7 +68,7 @@ final class CassandraSessionManager {
         return session;
     }
 
-    /** Returns why the store cannot be used now, if it cannot. */
+    /** Returns a description of the current fault, or empty if the store is usable. */
     Optional<String> fault() {
         CompletableFuture<OpenSession> session;
         synchronized (this) {
@@ -101,7 +101,7 @@ final class CassandraSessionManager {
                 : String.valueOf(PluginFutures.unwrap(failure).getMessage());
     }
 
-    /** Only warns, and in the background: a node that may not read the schema still has to start. */
+    /** Runs in the background and only logs, because a node without permission to read the schema must still start. */
     private OpenSession warnAboutReplication(OpenSession open) {
         CompletableFuture<?> unused = KeyspaceReplication.read(open.session(), settings.keyspace())
                 .thenAccept(found -> found.ifPresent(replication -> replication
@@ -142,7 +142,10 @@ final class CassandraSessionManager {
         });
     }
 
-    /** Never creates tables: they would be empty, while the entities in memory are not. */
+    /**
+     * Opens a replacement session. It never creates tables, because they would be empty while the active entities still
+     * have state.
+     */
     private CompletableFuture<Boolean> reconnect(OpenSession oldSession) {
         CassandraSettings existing = new CassandraSettings(
                 settings.keyspace(),
@@ -162,7 +165,7 @@ final class CassandraSessionManager {
                         + oldSession.storeIdentity().identity()
                         + "). Correct the addresses, or restart all nodes to use it."));
             }
-            // If the outage simply ended, replacing the old session would abort its requests for nothing.
+            // If the outage has ended by itself, replacing the old session would abort its requests needlessly.
             return quorum.check(oldSession).thenCompose(outage -> {
                 OpenSession unneeded = quorum.fault().isPresent() && replaceWith(newSession) ? oldSession : newSession;
                 CompletableFuture<?> unused = unneeded.close();

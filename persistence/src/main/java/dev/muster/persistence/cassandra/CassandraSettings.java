@@ -8,31 +8,38 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Settings of the Cassandra store, one set per actor system. {@code reference.conf} holds the defaults under
- * {@code muster.persistence.cassandra}. Where the servers are, and how to speak to them, is the driver's own configuration under
- * {@code datastax-java-driver}.
+ * The settings of the Cassandra store for one actor system, read from {@code muster.persistence.cassandra}. Contact
+ * points, TLS and authentication are part of the driver's configuration under {@code datastax-java-driver}.
  *
- * @param keyspace where the tables are: 1 to 48 letters, digits and underscores, a letter first. Default {@code muster}
- * @param schema who creates the tables. Default {@code REQUIRED}
- * @param staleWritesFoundAtRecovery names of entity types whose writes are not compared with the fence, which makes them
- *     faster: what a stale owner still writes is accepted, and only the next recovery finds it. {@code *} stands for all
- *     types. Default none
- * @param driver the driver's configuration
+ * @param keyspace the keyspace that contains the tables: 1 to 48 letters, digits and underscores, starting with a
+ *     letter. Key {@code keyspace}, default {@code muster}
+ * @param schema whether the tables must already exist. Key {@code schema}, default {@code required}
+ * @param staleWritesFoundAtRecovery the entity types whose writes skip the fence check, or {@code *} for all types.
+ *     Such writes are faster, but a stale owner's write is accepted and is detected only by the next recovery. Key
+ *     {@code stale-writes-found-at-recovery}, empty by default
+ * @param driver the driver's configuration, relative to {@code datastax-java-driver}
  */
 public record CassandraSettings(
         String keyspace, Schema schema, SortedSet<String> staleWritesFoundAtRecovery, Config driver) {
 
     private static final String ROOT = "muster.persistence.cassandra";
 
-    /** Who creates the tables. */
+    /** Determines what a node does if the tables are missing. */
     public enum Schema {
-        /** Somebody has, by {@code ./muster ctl schema --apply}; a store without them is refused. */
+        /** The node fails. Create the tables beforehand with {@code ./muster ctl schema --apply}. */
         REQUIRED,
-        /** The first node that misses them, with one copy of everything: for development, on loopback only. */
+        /**
+         * The node creates the tables with a replication factor of 1. For development only: all contact points must be
+         * loopback addresses.
+         */
         CREATED
     }
 
-    /** Checks every value and copies the set. */
+    /**
+     * Validates the settings and copies the set.
+     *
+     * @throws IllegalArgumentException if a value is invalid; the message names its key
+     */
     public CassandraSettings {
         if (!keyspace.matches("[A-Za-z][A-Za-z0-9_]{0,47}")) {
             throw new IllegalArgumentException(ROOT
@@ -49,7 +56,7 @@ public record CassandraSettings(
     }
 
     /**
-     * The settings in a whole configuration, that of an actor system.
+     * Reads the settings from the root configuration of an actor system.
      *
      * @throws IllegalArgumentException if a value is missing or out of range; the message names its key
      */
@@ -67,7 +74,10 @@ public record CassandraSettings(
         }
     }
 
-    /** Whether the writes of an entity type are compared with the fence, as they are unless the settings say otherwise. */
+    /**
+     * Returns whether every write of an entity type checks the fence, which is true unless
+     * {@link #staleWritesFoundAtRecovery} covers the type.
+     */
     public boolean isEachWriteFenced(String type) {
         return !staleWritesFoundAtRecovery.contains(type) && !staleWritesFoundAtRecovery.contains("*");
     }

@@ -23,14 +23,18 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.Future;
 
 /**
- * The snapshot store plugin. Snapshots need no fence: one is taken of acknowledged events alone, so that even a stale owner saves a state
- * that was true at its sequence number. This does not hold for types whose stale writes are found at recovery: there a stale owner's snapshot
- * can hide what the new owner has stored up to the same number.
+ * The Pekko snapshot store plugin for Cassandra. Select it with {@code pekko.persistence.snapshot-store.plugin =
+ * "muster.persistence.cassandra.snapshot"}.
  *
- * <p>Cassandra resolves conflicts by write time, and the clocks of nodes may differ, so no outcome here depends on a clock. Erasing an
- * entity leaves a tombstone that is later than any write. Other deletions may be followed by a snapshot with the same number, so they
- * cover only the rows that they find, at the write time of those rows. A save reads its row back, and is repeated with a later write
- * time if an older row or tombstone hides it. That check matters because the entity deletes events once the save has succeeded.
+ * <p>Snapshots need no fence. A snapshot covers only acknowledged events, so even a stale owner saves a state that was
+ * correct at its sequence number. This does not hold for types listed in {@code stale-writes-found-at-recovery}: there,
+ * a stale owner's snapshot can hide events that the new owner stored under the same numbers.
+ *
+ * <p>Cassandra resolves conflicts by write time, and the clocks of nodes may differ, so no outcome here depends on a
+ * clock. Erasing an entity leaves a tombstone that is later than any write. Other deletions may be followed by a
+ * snapshot with the same number, so they cover only the rows that they find, at the write time of those rows. A save
+ * reads its row back, and is repeated with a later write time if an older row or tombstone hides it. That check matters
+ * because the entity deletes events once the save has succeeded.
  */
 public final class CassandraSnapshotStore extends SnapshotStore {
     private static final String WHERE_RANGE = " WHERE persistence_id = ? AND sequence_nr >= ? AND sequence_nr <= ?";
@@ -43,7 +47,10 @@ public final class CassandraSnapshotStore extends SnapshotStore {
             + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) USING TIMESTAMP ?";
     private static final String DELETE = "DELETE FROM ${keyspace}.snapshot USING TIMESTAMP ?" + WHERE_RANGE;
 
-    /** How far ahead of this node's clock each attempt to save writes. The write time of a tombstone cannot be read. */
+    /**
+     * How far ahead of this node's clock each successive save attempt sets its write time. The offsets are guesses,
+     * because the write time of a tombstone cannot be read.
+     */
     private static final List<Duration> SAVE_TIMESTAMP_OFFSETS = List.of(
             Duration.ZERO, Duration.ofMinutes(1), Duration.ofDays(1), Duration.ofDays(30), Duration.ofDays(36_500));
 
@@ -51,7 +58,9 @@ public final class CassandraSnapshotStore extends SnapshotStore {
             SerializationExtension.get(context().system());
     private final CassandraSession session = CassandraSession.of(context().system());
 
-    /** Uses the session of the actor system. For Pekko, which calls it by reflection. */
+    /**
+     * Creates the snapshot store on the actor system's Cassandra session. Pekko calls this constructor by reflection.
+     */
     public CassandraSnapshotStore() {}
 
     @Override
@@ -62,7 +71,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
+    @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public Future<@Nullable Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
         List<@Nullable Object> values =
                 new ArrayList<>(List.of(metadata.persistenceId(), metadata.sequenceNr(), metadata.timestamp()));
@@ -95,7 +104,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
+    @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public Future<@Nullable Void> doDeleteAsync(SnapshotMetadata metadata) {
         long time = metadata.timestamp();
         return PluginFutures.toScalaVoid(delete(
@@ -106,12 +115,15 @@ public final class CassandraSnapshotStore extends SnapshotStore {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
+    @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public Future<@Nullable Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
         return PluginFutures.toScalaVoid(delete(persistenceId, criteria));
     }
 
-    /** The newest one that was taken at the right time. A page holds one snapshot, as they may be large. */
+    /**
+     * Returns the newest snapshot within the time bounds. Each page holds only one snapshot, because snapshots may be
+     * large.
+     */
     private CompletableFuture<Optional<SelectedSnapshot>> findNewestMatch(
             AsyncResultSet page, String persistenceId, SnapshotSelectionCriteria criteria) {
         for (Row row : page.currentPage()) {
@@ -154,7 +166,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
                 : completedFuture(true));
     }
 
-    /** A tombstone also covers rows with the same write time. */
+    /** Writes a range tombstone, which also covers rows with exactly the same write time. */
     private CompletableFuture<Boolean> deleteRange(
             String persistenceId, long fromSequenceNr, long toSequenceNr, long writeTimeMicros) {
         return session.execute(DELETE, writeTimeMicros, persistenceId, fromSequenceNr, toSequenceNr)

@@ -23,8 +23,12 @@ import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The durable state plugin, on the table of states: the present state of each persistence id, and the fence that guards it. A deleted
- * state leaves its row behind, so that its revision goes on and a stale writer cannot bring it back. Thread safe.
+ * The Pekko durable state plugin for Cassandra. Select it with {@code pekko.persistence.state.plugin =
+ * "muster.persistence.cassandra.state"}.
+ *
+ * <p>One row per persistence id holds the current state, its revision and the fence epoch. Deleting a state keeps the
+ * row, so that revisions continue and a stale writer cannot restore the state. Reading a state acquires its fence, so
+ * only the entity itself should read through this plugin. Thread safe.
  */
 public final class CassandraStateStore extends StateStorePlugin {
     private static final String READ = "SELECT owner_epoch, revision, serializer_id, serializer_manifest, payload"
@@ -35,23 +39,23 @@ public final class CassandraStateStore extends StateStorePlugin {
     private static final String WRITE = "UPDATE ${keyspace}.state SET owner_epoch = ?, revision = ?, timestamp = ?,"
             + " serializer_id = ?, serializer_manifest = ?, payload = ?" + IF_VERSION_MATCHES;
 
-    /** How often a write is asked for again. */
+    /** How often a write with an unknown outcome is retried. */
     private static final int MAX_RETRIES = 2;
 
     private final CassandraSession session;
     private final JournalMetrics metrics;
     private final HeldEpochs heldEpochs = new HeldEpochs();
 
-    /** Uses the session of the actor system. For Pekko, which calls it by reflection. */
+    /** Creates the state store on the actor system's Cassandra session. Pekko calls this constructor by reflection. */
     public CassandraStateStore(ExtendedActorSystem system) {
         super(system);
         this.session = CassandraSession.of(system);
         this.metrics = JournalMetrics.of(system);
     }
 
-    /** What guards a state: who may write the next one, and which that is. */
+    /** The fence epoch and revision that a conditional write compares. */
     record Version(long epoch, long revision) {
-        /** There is no row. */
+        /** The version of an id that has no row. */
         static final Version NONE = new Version(0, 0);
 
         private List<@Nullable Object> toBindValues() {
@@ -60,8 +64,8 @@ public final class CassandraStateStore extends StateStorePlugin {
     }
 
     /**
-     * Reads a state and takes its fence: whoever wrote it before is refused from here on. Ends when no other writer was faster; each
-     * round lost was won by another one.
+     * Reads a state and acquires its fence, which locks out all earlier writers. Retries after losing a race; every
+     * lost round means that another writer made progress.
      */
     @Override
     protected CompletableFuture<GetObjectResult<Object>> acquireFenceAndRead(String persistenceId) {
@@ -106,8 +110,8 @@ public final class CassandraStateStore extends StateStorePlugin {
     }
 
     /**
-     * If the store does not say what became of a write, the same is asked for again: it compares the revision, so it cannot be made twice,
-     * and its refusal shows whether it was made before.
+     * Retries a write whose outcome is unknown. The revision check prevents it from being applied twice, and a rejected
+     * retry shows whether the first attempt was applied.
      */
     private CompletableFuture<Boolean> write(
             String persistenceId, Version after, SerializedValue state, int retriesLeft) {
@@ -146,7 +150,8 @@ public final class CassandraStateStore extends StateStorePlugin {
             return completedFuture(true);
         }
         if (isRetry && stored.revision() >= attempted.revision()) {
-            // Whoever took the fence since may have read this state and gone on, or written one of its own.
+            // The new owner may have read this state and continued from it, or may have written its own state under
+            // this revision.
             return failedFuture(new UnknownOutcomeException(
                     "a state of [" + persistenceId + "]", toRejection(persistenceId, attempted, stored)));
         }
@@ -168,7 +173,7 @@ public final class CassandraStateStore extends StateStorePlugin {
                 : new FencedException(persistenceId, attempted.epoch(), stored.epoch());
     }
 
-    /** What guards the state now, as a conditional write that was refused says it. */
+    /** Returns the stored version that a rejected conditional write reports. */
     private static Version parseVersion(AsyncResultSet rejectedWrite) {
         Row row = rejectedWrite.one();
         return row == null || !row.getColumnDefinitions().contains("owner_epoch") ? Version.NONE : parseVersion(row);

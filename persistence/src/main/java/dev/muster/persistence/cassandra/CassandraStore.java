@@ -4,19 +4,21 @@ import com.typesafe.config.Config;
 import dev.muster.membership.Witness;
 import org.apache.pekko.actor.ActorSystem;
 
-/** The store as a node looks at it before it starts. */
+/** Startup checks and cluster record access for the Cassandra store. A node calls these methods while it starts. */
 public final class CassandraStore {
     private CassandraStore() {}
 
     /**
-     * Opens a session and closes it again; makes the tables if they are missing and the settings say so. Takes up to 30 s if the
-     * servers do not answer.
+     * Verifies that the store is usable by opening a session and closing it again. Creates missing tables if
+     * {@code muster.persistence.cassandra.schema} is {@code created}. Blocks for up to 30 s if the servers do not
+     * respond.
      *
-     * @param config a whole configuration, that of an actor system
-     * @return the identity of the store, chosen at random when its tables were made. Two nodes share a store exactly if they find the same
-     *     one
-     * @throws IllegalArgumentException if a setting is missing or out of range: key, range and value
-     * @throws IllegalStateException if the store cannot be used: one sentence that says why and what to do
+     * @param config the root configuration of an actor system
+     * @return the identity of the store, chosen at random when its tables were created. Two nodes share a store if and
+     *     only if they get the same identity
+     * @throws IllegalArgumentException if a setting is missing or out of range; the message gives the key, the allowed
+     *     range and the value
+     * @throws IllegalStateException if the store cannot be used; the message gives the cause and the remedy
      */
     public static String check(Config config) {
         return DriverSessions.await(DriverSessions.open(CassandraSettings.from(config))
@@ -25,7 +27,10 @@ public final class CassandraStore {
                         .thenApply(closed -> open.storeIdentity().identity().toString())));
     }
 
-    /** What keeps the record of the cluster {@code clusterName}; lasts as long as the actor system. */
+    /**
+     * Returns a {@link Witness} that stores the membership record of the cluster {@code clusterName} in Cassandra. It
+     * is usable until {@code system} terminates.
+     */
     public static Witness witness(ActorSystem system, String clusterName) {
         return new CassandraWitness(system, clusterName);
     }

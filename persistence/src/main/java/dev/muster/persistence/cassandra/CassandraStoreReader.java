@@ -26,7 +26,10 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
-/** Reads the tables by plain queries. The log of a type is followed as by any other reader: see {@link IndexFollower}. */
+/**
+ * Implements {@link StoreReader} with plain, unfenced queries. It reads the events of a type through a
+ * {@link IndexFollower}, like any other reader of the event log.
+ */
 public final class CassandraStoreReader extends StoreReader {
     private static final String SELECT_STATE = "SELECT revision, timestamp, serializer_id, serializer_manifest, payload"
             + " FROM ${keyspace}.state WHERE persistence_id = ?";
@@ -36,7 +39,7 @@ public final class CassandraStoreReader extends StoreReader {
             "SELECT persistence_id FROM ${keyspace}.state WHERE token(persistence_id) > token(?) LIMIT 1000";
     private static final String EVENT_LOG_KEY = "muster.persistence.cassandra.journal.event-log";
 
-    /** A page ends with the write that makes it so long, or is read at so late a time. */
+    /** A page ends after the first write that reaches this many events or exceeds the time limit below. */
     private static final int PAGE_EVENTS = 100;
 
     private static final Duration PAGE_TIME_LIMIT = Duration.ofSeconds(3);
@@ -46,7 +49,6 @@ public final class CassandraStoreReader extends StoreReader {
     private final CassandraSession session;
     private final PartitionStore partitions;
 
-    /** Uses the session of the actor system. */
     public CassandraStoreReader(ExtendedActorSystem system) {
         this.system = system;
         this.serialization = SerializationExtension.get(system);
@@ -90,7 +92,7 @@ public final class CassandraStoreReader extends StoreReader {
                 .map(newest -> CassandraSnapshotStore.toSelectedSnapshot(serialization, persistenceId, newest));
     }
 
-    /** The head does not say it where events are added without the fence. */
+    /** Also queries the rows, because unfenced writes add events without updating the partition head. */
     @Override
     public long readHighestSequenceNr(String persistenceId) {
         Tail last = await(openLog(persistenceId).findLastPartition(1));
@@ -122,7 +124,10 @@ public final class CassandraStoreReader extends StoreReader {
         return offsetAtStartOf(store, Math.max(store.createdSecond(), time.getEpochSecond()));
     }
 
-    /** Waits for the end of the present second. It never begins in the future, where it would close seconds that writers still need. */
+    /**
+     * Waits for the current second to end. Never starts in the future, because that would close seconds that writers
+     * still need.
+     */
     @Override
     public EventPage readEvents(String entityType, EventOffset after) {
         if (!system.settings().config().hasPath(EVENT_LOG_KEY)) {
@@ -172,7 +177,7 @@ public final class CassandraStoreReader extends StoreReader {
         return persistenceId.equals(start.persistenceId()) && sequenceNr <= start.sequenceNr();
     }
 
-    /** The offset may point into a write. */
+    /** Needed because the start offset may point into the middle of an atomic write. */
     private static List<EntityEvent<Object>> dropAlreadyDelivered(
             CassandraOffset start, List<EntityEvent<Object>> events) {
         return events.stream()

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Keeps the record of a cluster in a table of its own. Everything is asked with {@code SERIAL}, whatever the driver's settings say: with
- * {@code LOCAL_SERIAL} two data centers could each have a cluster.
+ * Stores a cluster's membership record in the {@code cluster_record} table. All requests use {@code SERIAL} regardless
+ * of the driver's settings, because with {@code LOCAL_SERIAL} two data centers could each form a cluster.
  */
 public final class CassandraWitness implements Witness {
     private static final Logger LOG = OneLineLogger.of(CassandraWitness.class);
@@ -34,7 +34,6 @@ public final class CassandraWitness implements Witness {
     private final String clusterName;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-    /** Uses the session of the actor system. */
     public CassandraWitness(ClassicActorSystemProvider system, String clusterName) {
         this.session = CassandraSession.of(system);
         this.clusterName = clusterName;
@@ -63,7 +62,7 @@ public final class CassandraWitness implements Witness {
         return text == null ? "" : text;
     }
 
-    /** Tables that an earlier release made lack this one. */
+    /** A keyspace created by an earlier release has no {@code cluster_record} table. */
     private CompletableFuture<ClusterRecord> handleMissingTable(Throwable failure) {
         Throwable cause = PluginFutures.unwrap(failure);
         if (!(cause instanceof InvalidQueryException)) {
@@ -79,7 +78,7 @@ public final class CassandraWitness implements Witness {
         return completedFuture(ClusterRecord.UNKEPT);
     }
 
-    /** A refusal names only what was compared, so the record is read then. */
+    /** A rejected write returns only the compared column, so the full record is read afterward. */
     @Override
     public CompletionStage<ClusterRecord> replace(ClusterRecord next) {
         Object[] values = {

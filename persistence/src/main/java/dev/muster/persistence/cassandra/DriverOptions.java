@@ -11,8 +11,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Lists the settings of the Cassandra driver. Its {@code reference.conf} is not enough, because settings without a default, such as all of those for
- * TLS, appear there only as comments.
+ * Lists the settings of the Cassandra driver. Its {@code reference.conf} is not enough, because settings without a
+ * default, such as all of those for TLS, appear there only as comments.
  */
 public final class DriverOptions {
     /** The kind of value that a setting takes. */
@@ -25,14 +25,14 @@ public final class DriverOptions {
     private DriverOptions() {}
 
     /**
-     * Returns the full key and type of each setting: those that {@code config} contains, and the driver's built-in ones, both at the top level and
-     * in each execution profile of {@code config}.
+     * Returns the full key and type of each setting: those that {@code config} contains, and the driver's built-in
+     * ones, both at the top level and in each execution profile of {@code config}.
      */
     public static SortedMap<String, ValueType> listAll(Config config) {
         String root = DriverSettings.ROOT + ".";
         SortedMap<String, ValueType> options = new TreeMap<>();
         if (!config.hasPath(root + "basic.config-reload-interval")) {
-            return options; // the application has excluded the driver's jar
+            return options; // The application has excluded the driver's jar.
         }
         for (var setting : config.getConfig(DriverSettings.ROOT).entrySet()) {
             boolean isList = setting.getValue().valueType() == ConfigValueType.LIST;
@@ -46,7 +46,7 @@ public final class DriverOptions {
         }
         for (TypedDriverOption<?> option : TypedDriverOption.builtInValues()) {
             Class<?> value = option.getExpectedType().getRawType();
-            // The entries of a map have keys that the user chooses.
+            // Map-valued options are skipped, because the user chooses their keys.
             if (value != Map.class) {
                 ValueType valueType = value == List.class
                         ? ValueType.LIST

@@ -17,14 +17,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
-/** Opens sessions as the driver's configuration says. */
+/** Opens Cassandra driver sessions, and turns connection failures into messages for operators. */
 public final class DriverSessions {
     private static final long DEFAULT_TIMEOUT_SECONDS = 30;
 
     private DriverSessions() {}
 
     /**
-     * A new session, without a keyspace of its own; its tables may be missing. Fails with a sentence that says why and what to do.
+     * Opens a session that is not bound to a keyspace, without checking for the tables. A failure's message gives the
+     * cause and the remedy.
      */
     public static CompletableFuture<CqlSession> open(Config driver) {
         return CqlSession.builder()
@@ -37,7 +38,7 @@ public final class DriverSessions {
                 .thenCompose(session -> closeOnFailure(session, requireDatacenter(session, driver)));
     }
 
-    /** A new session whose tables are there, made if the settings say so. */
+    /** Opens a session and verifies that the tables exist, creating them if the settings allow it. */
     static CompletableFuture<OpenSession> open(CassandraSettings settings) {
         return open(settings.driver())
                 .thenCompose(session -> closeOnFailure(
@@ -54,7 +55,10 @@ public final class DriverSessions {
         });
     }
 
-    /** The driver sends nothing to servers elsewhere, so a wrong name would only show as "no node was available". */
+    /**
+     * The driver sends no requests to other data centers, so a wrong name would otherwise show up only as "no node was
+     * available".
+     */
     private static CompletableFuture<CqlSession> requireDatacenter(CqlSession session, Config driver) {
         String local = driver.getString(DriverSettings.DATACENTER);
         SortedSet<String> datacenters = session.getMetadata().getNodes().values().stream()
@@ -85,15 +89,15 @@ public final class DriverSessions {
     }
 
     /**
-     * Waits for something that has its own bounds.
+     * Blocks for up to 30 s until the future completes.
      *
-     * @throws IllegalStateException if it fails, with the message of what failed
+     * @throws IllegalStateException if the future fails, with the message of its cause, or if the wait times out
      */
     static <T> T await(CompletableFuture<T> future) {
         return await(future, DEFAULT_TIMEOUT_SECONDS);
     }
 
-    /** As {@link #await(CompletableFuture)}, with another time limit. */
+    /** Like {@link #await(CompletableFuture)}, with the given timeout. */
     static <T> T await(CompletableFuture<T> future, long timeoutSeconds) {
         try {
             return future.get(timeoutSeconds, TimeUnit.SECONDS);

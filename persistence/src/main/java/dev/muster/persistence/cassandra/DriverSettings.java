@@ -12,21 +12,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The part of the driver's configuration on which the store's promises rest, checked before anything is opened. */
+/**
+ * Validates and completes the parts of the driver's configuration that the store's guarantees depend on. Validation
+ * runs before any connection is opened.
+ */
 public final class DriverSettings {
-    /** Where the driver's configuration is. */
+    /** The root key of the driver's configuration. */
     public static final String ROOT = "datastax-java-driver";
 
-    /** The whole key of the servers' addresses. */
+    /** The absolute key of the contact points. */
     public static final String CONTACT_POINTS = ROOT + ".basic.contact-points";
 
-    /** The key, below the root, of the name of this node's data center. */
+    /** The key of the local data center's name, relative to {@link #ROOT}. */
     static final String DATACENTER = "basic.load-balancing-policy.local-datacenter";
 
-    /** The driver's execution profile that all statements of the store use. */
+    /** The default execution profile for the store's statements. */
     static final String PROFILE = "muster";
 
-    /** That of statements that read what may be large; what is not set there is as in the other. */
+    /**
+     * The execution profile for queries that may return large payloads. It inherits unset values from {@link #PROFILE}.
+     */
     static final String READS_PROFILE = "muster-reads";
 
     /** The profile of conditional writes. It is derived from {@link #PROFILE} and cannot be configured separately. */
@@ -44,12 +49,14 @@ public final class DriverSettings {
             Map.entry("advanced.reconnection-policy.base-delay", "200ms"),
             Map.entry("advanced.reconnection-policy.max-delay", "5s"),
             Map.entry("advanced.resolve-contact-points", "false"),
-            // The library for the native clock is left out, and looking for it logs a stack trace.
+            // The native clock library is excluded from the dependencies, and the driver logs a stack trace when it
+            // looks for it.
             Map.entry("advanced.timestamp-generator.force-java-clock", "true"),
-            // In V5 the timeout of a conditional write has a field that the driver does not read. The driver takes it
-            // for the start of the next frame and closes the connection, which fails every request on it.
+            // In protocol V5, the timeout response of a conditional write has a field that the driver does not read.
+            // The driver mistakes it for the start of the next frame and closes the connection, which fails every
+            // request on it.
             Map.entry("advanced.protocol.version", "V4"),
-            // Otherwise a prepare waits for the slowest server. The others prepare a statement when they first get it.
+            // Otherwise a prepare waits for the slowest server. The other servers prepare a statement on first use.
             Map.entry("advanced.prepared-statements.prepare-on-all-nodes", "false"),
             Map.entry(RETRY_POLICY, FailoverRetryPolicy.class.getName()),
             // A healthy coordinator may be waiting for a frozen replica, which another coordinator may not choose.
@@ -60,9 +67,10 @@ public final class DriverSettings {
     private DriverSettings() {}
 
     /**
-     * Checks what the driver itself would accept or only report later.
+     * Rejects settings that the driver would accept although they are unsafe, or would report only later.
      *
-     * @throws IllegalArgumentException with key, range and value
+     * @throws IllegalArgumentException if a setting is invalid; the message gives the key, the allowed range and the
+     *     value
      */
     public static void validate(Config driver) {
         List<String> contacts = contactPoints(driver);
@@ -106,21 +114,22 @@ public final class DriverSettings {
         }
     }
 
-    /** Whether every server is on this machine, as far as its address tells. */
+    /** Returns whether all contact points are loopback addresses. */
     public static boolean isLoopbackOnly(Config driver) {
         return contactPoints(driver).stream()
                 .map(contact -> contact.substring(0, contact.lastIndexOf(':')))
                 .allMatch(host -> HostName.of(host).isLoopback());
     }
 
-    /** The addresses of the servers, as {@code host:port}. */
+    /** Returns the contact points as {@code host:port}. */
     public static List<String> contactPoints(Config driver) {
         return driver.hasPath("basic.contact-points") ? driver.getStringList("basic.contact-points") : List.of();
     }
 
     /**
-     * What the driver runs with: the user's settings, and ours in place of defaults that would make a node slow to stop and to recover, or
-     * look for a server on this machine if the names of all others are unknown.
+     * Returns the configuration to pass to the driver: the user's settings, with Muster's defaults replacing those of
+     * the driver. The driver's defaults would make a node slow to stop and to reconnect, and would fall back to
+     * localhost if no contact point can be resolved.
      */
     static Config effectiveConfig(Config driver) {
         Config settings = withReadsProfile(driver);
@@ -135,8 +144,9 @@ public final class DriverSettings {
     }
 
     /**
-     * A speculative execution could be refused because its twin was applied, with no error to show for it. A retry
-     * policy of the user's could lower the consistency level or ignore a timeout. Conditional writes get neither.
+     * Adds the profile for conditional writes, which disables speculative execution and custom retry policies. A
+     * speculative execution could be rejected because its twin was applied, without any error to reveal that. A custom
+     * retry policy could lower the consistency level or ignore a timeout.
      */
     private static Config withConditionalProfile(Config driver) {
         Config conditional = driver.getConfig("profiles." + PROFILE)
@@ -145,7 +155,7 @@ public final class DriverSettings {
         return driver.withValue("profiles." + CONDITIONAL_PROFILE, conditional.root());
     }
 
-    /** With which consistency a session reads what conditional writes have done. */
+    /** Returns the session's configured serial consistency level. */
     static ConsistencyLevel serialConsistency(CqlSession session) {
         return DefaultConsistencyLevel.valueOf(session.getContext()
                 .getConfig()

@@ -15,9 +15,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The settings of the Cassandra driver that environment variables provide. Only the letters and digits of a name count, so {@code
- * DATASTAX_JAVA_DRIVER_BASIC_CONTACT_POINTS} and Spring Boot's {@code DATASTAXJAVADRIVER_BASIC_CONTACTPOINTS} are the same setting. A list is separated
- * by commas, or has one variable per element, with names that end in {@code _0}, {@code _1} and so on.
+ * The settings of the Cassandra driver that environment variables provide. Only the letters and digits of a name count,
+ * so {@code DATASTAX_JAVA_DRIVER_BASIC_CONTACT_POINTS} and Spring Boot's {@code DATASTAXJAVADRIVER_BASIC_CONTACTPOINTS}
+ * are the same setting. A list is separated by commas, or has one variable per element, with names that end in
+ * {@code _0}, {@code _1} and so on.
  *
  * @param values the settings, under their full keys
  * @param keysByName the key that each recognized variable sets
@@ -33,9 +34,10 @@ public record DriverVariables(Config values, SortedMap<String, String> keysByNam
     }
 
     /**
-     * Reads the variables.
+     * Maps environment variables to driver settings.
      *
-     * @param config the resolved settings of all other sources, which may add execution profiles and options of the application's own classes
+     * @param config the resolved settings from all other sources, which may add execution profiles and options of the
+     *     application's own classes
      */
     public static DriverVariables read(Map<String, String> environment, Config config) {
         SortedMap<String, DriverOptions.ValueType> options = DriverOptions.listAll(config);
@@ -87,7 +89,10 @@ public record DriverVariables(Config values, SortedMap<String, String> keysByNam
         return normalizeName(name).startsWith(PREFIX);
     }
 
-    /** Returns the letters and digits of a key or a variable's name, in upper case. All spellings of one setting have the same result. */
+    /**
+     * Returns the letters and digits of a key or a variable's name, in upper case. All spellings of one setting have
+     * the same result.
+     */
     public static String normalizeName(String name) {
         return name.toUpperCase(Locale.ROOT).replaceAll("[^A-Z0-9]", "");
     }

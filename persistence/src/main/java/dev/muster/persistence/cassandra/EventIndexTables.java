@@ -15,7 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
-/** The event index, kept in Cassandra tables. Thread safe. */
+/**
+ * Implements {@link EventIndex} on three tables: {@code news} holds the entries, {@code news_second} the seconds that
+ * have entries, and {@code news_closed} the last closed second of each entity type. Thread safe.
+ */
 final class EventIndexTables implements EventIndex {
     /** The entries of one second are spread over 16 partitions, each with a group of slices. */
     private static final int SLICES_PER_GROUP = 64;
@@ -26,7 +29,7 @@ final class EventIndexTables implements EventIndex {
     /** Cassandra reads the partitions of an {@code IN} in parallel only if the limit fits into one page. */
     private static final int MAX_ROWS = 1000;
 
-    /** A write is normally listed under its own second, and a little later if that one was already closed. */
+    /** A write is normally indexed under its own second, or slightly later if that second was already closed. */
     private static final int MAX_LISTING_DELAY_SECONDS = 2;
 
     private static final String ADD_SECOND =
@@ -36,7 +39,10 @@ final class EventIndexTables implements EventIndex {
                     + " VALUES (?, ?, ?, ?, ?, ?) USING TIMESTAMP ?";
     private static final String SELECT_CLOSED = "SELECT second FROM ${keyspace}.news_closed WHERE entity_type = ?";
 
-    /** The latest timestamp wins. With the second as its own timestamp, no reader reopens what another has closed. */
+    /**
+     * The closed second doubles as the write timestamp. The highest timestamp wins, so no reader can reopen a second
+     * that another has closed.
+     */
     private static final String CLOSE =
             "UPDATE ${keyspace}.news_closed USING TIMESTAMP ? SET second = ? WHERE entity_type = ?";
 
@@ -84,7 +90,7 @@ final class EventIndexTables implements EventIndex {
                 });
     }
 
-    /** Nothing was stored before the tables were created. */
+    /** Defaults to the second before the tables were created, because nothing can have been stored earlier. */
     @Override
     public CompletableFuture<Long> readLastClosedSecond(String type) {
         return session.execute(SELECT_CLOSED, type).thenCombine(session.storeIdentity(), (rows, store) -> {
@@ -108,7 +114,10 @@ final class EventIndexTables implements EventIndex {
         });
     }
 
-    /** Returns the entries of a closed second, in order. That takes one request unless the second has very many. */
+    /**
+     * Returns the entries of a closed second, in order. This takes one request unless the second has at least
+     * {@link #MAX_ROWS} entries.
+     */
     CompletableFuture<List<IndexEntry>> readEntries(String type, long second, Slices slices) {
         List<Integer> groups = IntStream.rangeClosed(
                         slices.first() / SLICES_PER_GROUP, slices.last() / SLICES_PER_GROUP)
@@ -136,7 +145,7 @@ final class EventIndexTables implements EventIndex {
         return all;
     }
 
-    /** Returns whether recovery added this entry for a write that is also listed under an earlier second. */
+    /** Returns whether recovery added this entry for a write that is also indexed under an earlier second. */
     CompletableFuture<Boolean> isDuplicate(IndexEntry entry) {
         CompletableFuture<Boolean> isListed = completedFuture(false);
         OptionalLong original = entry.originalSecond();

@@ -11,17 +11,18 @@ import com.datastax.oss.driver.api.core.servererrors.WriteType;
 import com.datastax.oss.driver.api.core.session.Request;
 
 /**
- * Repeats a failed request on the next server. All attempts share the request's one timeout, so repeating never extends
- * the time that the journal's circuit breaker has to allow for.
+ * A driver retry policy that retries a failed request on the next server. Muster installs it by default. All attempts
+ * share the request's single timeout, so retries never extend the time that the journal's circuit breaker has to allow
+ * for.
  *
- * <p>A request whose connection was lost moves on until the servers run out. An error that a server returned is retried
- * only twice, because it usually concerns the replicas, which are the same for every coordinator.
+ * <p>A request whose connection was lost is retried until no servers are left. An error that a server returned is
+ * retried only twice, because it usually concerns the replicas, which are the same for every coordinator.
  */
 @SuppressWarnings("deprecation") // The driver deprecates these methods, but they are the only abstract ones.
 public final class FailoverRetryPolicy implements RetryPolicy {
     private static final int MAX_RETRIES = 2;
 
-    /** The driver calls this constructor by reflection. */
+    /** Creates the policy. The driver calls this constructor by reflection; both arguments are ignored. */
     public FailoverRetryPolicy(DriverContext context, String profileName) {}
 
     @Override

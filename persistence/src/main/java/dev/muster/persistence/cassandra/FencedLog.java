@@ -20,22 +20,31 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * The events of one persistence id as one journal writes them, one operation after the other. Thread safe.
+ * The fenced event log of one persistence id, as seen by one journal. Operations run one at a time, in submission
+ * order. Thread safe.
  *
- * <p>Which partition is the last follows from the highest stored sequence number alone, and the owner is who holds the epoch at the head
- * of the last one. A partition that is full is never changed again, since its head cannot be equal any more to what any writer
- * compares it with. So whoever takes the fence and whoever wrote before always meet in the same partition, be it one that neither has
- * opened yet: there the first to change the head wins, and the other finds out. ADR 13 has the argument in full.
+ * <p>The events are split into partitions by sequence number. Each partition has a {@link Head} that holds the fence
+ * epoch and the highest sequence number. A fenced write compares and replaces the head, and inserts its events in the
+ * same transaction. Recovery acquires the fence by incrementing the epoch, which makes the previous owner's next
+ * comparison fail.
+ *
+ * <p>The highest stored sequence number alone determines the last partition, and the owner is the journal that holds
+ * the epoch in that partition's head. A full partition never changes again, because its head no longer matches what any
+ * writer expects. A new owner and the previous writer therefore always compete for the same partition, even one that
+ * neither has opened yet. The first to update its head wins, and the other is rejected. ADR 13 has the full argument.
  */
 final class FencedLog {
-    /** How often a change is asked for again; with the first time, shorter than the circuit breaker's patience. */
+    /** How often an update is retried. All attempts together must take less than the circuit breaker's call timeout. */
     private static final int MAX_RETRIES = 2;
 
-    /** How writes are kept apart. */
+    /** Determines when the fence is checked. */
     enum FencingMode {
-        /** Each write is refused if another journal holds the fence. */
+        /** Every write checks the fence, and is rejected if another journal holds it. */
         EVERY_WRITE,
-        /** Only recovery and every new partition look at the fence; what a stale writer adds shows at the next recovery. */
+        /**
+         * Only recovery and the opening of a partition check the fence. A stale writer's events are detected by the
+         * next recovery.
+         */
         AT_RECOVERY
     }
 
@@ -47,7 +56,7 @@ final class FencedLog {
     private final Predicate<LostWritesException> reportLoss;
     private final GenerationSearch generations;
     private CompletableFuture<?> lastOperation = completedFuture(true);
-    /** Changed by one operation at a time. */
+    /** Updated by only one operation at a time. */
     private volatile Tail tail = Tail.NEW;
 
     /** Creates a log for reading, which has no losses to report. */
@@ -68,9 +77,11 @@ final class FencedLog {
     }
 
     /**
-     * @param eventsPerPartition after how many sequence numbers a new partition begins
+     * Creates a log for writing.
+     *
+     * @param eventsPerPartition the number of sequence numbers after which a new partition starts
      * @param generationSpan see {@link Erasure#GENERATION_SPAN}
-     * @param onUnknownOutcome called when the outcome of a write is unknown
+     * @param onUnknownOutcome called before a write with an unknown outcome is retried
      * @param reportLoss reports lost writes, and returns whether the operator has accepted their loss
      */
     FencedLog(
@@ -98,15 +109,15 @@ final class FencedLog {
         return fencingMode == FencingMode.EVERY_WRITE;
     }
 
-    /** The last partition as this journal knows it. */
+    /** Returns this journal's cached view of the last partition. */
     Tail tail() {
         return tail;
     }
 
     /**
-     * Takes the fence from whoever holds it.
+     * Acquires the fence, which locks out the current owner.
      *
-     * @param fromSequenceNr the first event that is wanted, which tells where to look
+     * @param fromSequenceNr the first event that the recovery needs; the search for the last partition starts there
      * @return the highest sequence number ever stored
      */
     CompletableFuture<Long> acquireFence(long fromSequenceNr) {
@@ -119,12 +130,15 @@ final class FencedLog {
                 }));
     }
 
-    /** Stores events that follow each other, all or none. */
+    /** Stores consecutive events atomically. */
     CompletableFuture<Boolean> write(List<SerializedEvent> events) {
         return write(events, epoch -> completedFuture(true));
     }
 
-    /** The same after {@code beforeWrite} has completed, which receives the epoch of the write. No other operation comes in between. */
+    /**
+     * Stores consecutive events atomically once {@code beforeWrite} has completed. That callback receives the epoch of
+     * the write, and no other operation runs between it and the write.
+     */
     CompletableFuture<Boolean> write(List<SerializedEvent> events, LongFunction<CompletableFuture<?>> beforeWrite) {
         return runSequentially(() -> {
             long first = events.get(0).sequenceNr();
@@ -154,8 +168,9 @@ final class FencedLog {
     }
 
     /**
-     * Deletes events up to a sequence number: first in the head, which hides them from readers, then their rows. A number above the
-     * highest one ends the current life of the id, and the next life continues from there.
+     * Deletes events up to a sequence number. It first updates the head, which hides them from readers, and then
+     * removes their rows. A number above the highest stored one ends the id's current generation, and the next
+     * generation continues from there.
      */
     CompletableFuture<Boolean> delete(long toSequenceNr) {
         return runSequentially(() -> {
@@ -170,8 +185,8 @@ final class FencedLog {
     }
 
     /**
-     * Erases the previous life again before it ends this one, because that erasure may have been interrupted. So a life ends only when
-     * all earlier ones have no rows left, and no erasure has to look further back.
+     * Erases the previous generation again before ending this one, because that erasure may have been interrupted. A
+     * generation therefore ends only when all earlier ones have no rows left, and no erasure has to look further back.
      */
     private CompletableFuture<Boolean> endGeneration(long endSequenceNr) {
         return generations
@@ -196,19 +211,25 @@ final class FencedLog {
         return findPartitionNumber(fromSequenceNr).thenCompose(first -> eraseFromPartition(first, toSequenceNr));
     }
 
-    /** The number of the partition with an event, or where it would be. */
+    /** Returns the number of the partition that contains, or would contain, an event. */
     CompletableFuture<Long> findPartitionNumber(long sequenceNr) {
         return sequenceNr <= eventsPerPartition
                 ? completedFuture(0L)
                 : findPartition(sequenceNr).thenApply(Tail::partitionNr);
     }
 
-    /** Up to which sequence number events are deleted, as the last partition says; looks from the one with an event on. */
+    /**
+     * Reads the deletion watermark from the last partition, searching forward from the partition that contains
+     * {@code sequenceNr}.
+     */
     CompletableFuture<Long> readDeletedTo(long sequenceNr) {
         return findLastPartition(sequenceNr).thenApply(found -> found.head().deletedTo());
     }
 
-    /** The last partition as it is stored, without its fence; looks from the one with an event on. */
+    /**
+     * Reads the last partition without acquiring the fence, searching forward from the partition that contains
+     * {@code sequenceNr}.
+     */
     CompletableFuture<Tail> findLastPartition(long sequenceNr) {
         return findPartition(sequenceNr)
                 .thenCompose(this::skipErasedGenerations)
@@ -216,8 +237,8 @@ final class FencedLog {
     }
 
     /**
-     * Makes one attempt to take the fence from exactly the owner that {@code observed} shows, so that a write which that owner has announced
-     * can no longer succeed. Changes nothing if the head has changed since it was seen.
+     * Makes one attempt to take the fence away from exactly the owner in {@code observed}, so that a write which that
+     * owner has announced can no longer succeed. Changes nothing if the head has changed since it was observed.
      */
     CompletableFuture<UpdateResult> revokeFence(Tail observed) {
         Head head = observed.head();
@@ -232,8 +253,9 @@ final class FencedLog {
     }
 
     /**
-     * Returns a partition from which to walk to the last one. Only partitions whose events are all deleted are skipped, so a new owner
-     * still settles every full partition that it replays.
+     * Returns a partition from which to walk to the last one, skipping the generations that have been erased. Only
+     * partitions whose events are all deleted are skipped, so a new owner still does a serial read of every full
+     * partition that it replays.
      */
     private CompletableFuture<Tail> skipErasedGenerations(Tail start) {
         if (!isFull(start.partitionNr(), start.head())) {
@@ -260,8 +282,8 @@ final class FencedLog {
     }
 
     /**
-     * The partition with an event, or where it would be. Partitions begin with the first write after the number at which the one before is
-     * full, and a write stays whole, so it may be an earlier one than the sequence number says.
+     * Finds the partition that contains, or would contain, an event. An atomic write is never split, so a partition can
+     * extend past its nominal range, and the event may be in an earlier partition than its sequence number suggests.
      */
     private CompletableFuture<Tail> findPartition(long sequenceNr) {
         return findPartition(Math.max(0, sequenceNr - 1) / eventsPerPartition, sequenceNr);
@@ -276,7 +298,10 @@ final class FencedLog {
         });
     }
 
-    /** Ends when this journal has changed the head of the last partition; each round lost was won by another writer. */
+    /**
+     * Walks to the last partition and increments its epoch. Retries after losing a race; every lost round means that
+     * another writer made progress.
+     */
     private CompletableFuture<Tail> acquireFenceFrom(long partitionNr, Head stored, Head initialHead) {
         if (isFull(partitionNr, stored)) {
             return partitions.readHeadSerially(partitionKey(partitionNr)).thenCompose(this::acquireFenceAfter);
@@ -300,7 +325,10 @@ final class FencedLog {
                 .thenCompose(head -> acquireFenceFrom(next, head, full.nextPartitionHead()));
     }
 
-    /** Looks for events that were added without changing the head. The type may have been unfenced when they were written. */
+    /**
+     * Advances the head over events that were inserted without updating it. The entity type may have been unfenced when
+     * they were written.
+     */
     private CompletableFuture<Tail> includeUnfencedEvents(long partitionNr, Head acquired) {
         return partitions.readHighestSequenceNr(partitionKey(partitionNr)).thenCompose(last -> {
             if (last <= acquired.highestSequenceNr()) {
@@ -314,7 +342,9 @@ final class FencedLog {
         });
     }
 
-    /** Makes a change that takes the fence. If that is unclear it fails: whoever recovers the id again takes a higher epoch. */
+    /**
+     * Fails without a retry if the outcome is unknown. That is safe, because the next recovery acquires a higher epoch.
+     */
     private CompletableFuture<UpdateResult> applyFenceUpdate(HeadUpdate update) {
         return partitions.compareAndSet(update).thenCompose(result -> {
             UnknownOutcomeException unknownOutcome = result.unknownOutcome();
@@ -339,7 +369,10 @@ final class FencedLog {
         return updateLastPartition(head -> head.withHighestSequenceNr(last), events);
     }
 
-    /** Changes the last partition. One that is left behind first says how far it goes, as its events may be erased. */
+    /**
+     * Updates the last partition. When that opens a new partition, the previous head is first updated to its true
+     * highest sequence number, which could not be derived from its rows once they are erased.
+     */
     private CompletableFuture<Boolean> updateLastPartition(
             UnaryOperator<Head> headChange, List<SerializedEvent> events) {
         boolean needsSealing = tail.highestSequenceNr() / eventsPerPartition != tail.partitionNr()
@@ -352,7 +385,10 @@ final class FencedLog {
                 .thenCompose(intact -> applyWithRetries(() -> buildUpdate(headChange, events), MAX_RETRIES));
     }
 
-    /** Opening a partition compares only the new head, so it would not notice that the full one has lost its last events. */
+    /**
+     * Verifies that the full partition has not lost its last events. Opening the next partition compares only the new
+     * head, so it would not detect that.
+     */
     private CompletableFuture<Boolean> requireFullPartitionIntact() {
         Tail last = tail;
         if (!isEveryWriteFenced() || !isFull(last.partitionNr(), last.head())) {
@@ -367,7 +403,7 @@ final class FencedLog {
         });
     }
 
-    /** A change of the last partition, which it opens if the one before is full. */
+    /** Builds an update of the last partition, which opens a new partition if the current one is full. */
     private HeadUpdate buildUpdate(UnaryOperator<Head> headChange, List<SerializedEvent> events) {
         long partitionNr = tail.highestSequenceNr() / eventsPerPartition;
         return partitionNr == tail.partitionNr()
@@ -380,8 +416,8 @@ final class FencedLog {
     }
 
     /**
-     * Makes a change under the fence that this journal holds. If the store does not say what became of it, the same change is asked for
-     * again: it compares the head, so it cannot be made twice, and its refusal shows whether it was made before.
+     * Applies an update under this journal's fence, and retries it if the outcome is unknown. The head comparison
+     * prevents it from being applied twice, and a rejected retry shows whether the first attempt was applied.
      */
     private CompletableFuture<Boolean> applyWithRetries(Supplier<HeadUpdate> updateSupplier, int retriesLeft) {
         HeadUpdate update = updateSupplier.get();
@@ -405,7 +441,8 @@ final class FencedLog {
         long partitionNr = update.partition().partitionNr();
         long heldEpoch = tail.head().epoch();
         Head storedHead = result.currentHead();
-        // Nobody else writes under this epoch, so an equal head is the work of this very change.
+        // No other writer uses this epoch, so a matching head proves that an earlier attempt of this update was
+        // applied.
         if (result.isApplied() || storedHead.equals(update.after())) {
             tail = Tail.of(partitionNr, update.after());
             return completedFuture(true);
@@ -417,7 +454,7 @@ final class FencedLog {
         boolean isOwnUpdate =
                 storedHead.epoch() == heldEpoch && storedHead.highestSequenceNr() <= tail.highestSequenceNr();
         if (isOwnUpdate && retriesLeft > 0) {
-            // An earlier change, of which this journal never heard, has come through.
+            // An earlier update by this journal, whose outcome was unknown, has been applied after all.
             tail = new Tail(partitionNr, storedHead, tail.highestSequenceNr());
             return applyWithRetries(updateSupplier, retriesLeft - 1);
         }
@@ -431,12 +468,14 @@ final class FencedLog {
     }
 
     /**
-     * Handles a head that went backwards. The head is set to the highest acknowledged number again, without the events, so that the
-     * lost numbers are not reused and the next recovery finds the hole on any node.
+     * Handles a head whose sequence number has gone backward, which means that the store lost writes. The head is
+     * restored to the highest acknowledged number, without the events, so that the lost numbers are not reused and the
+     * next recovery finds the hole on any node.
      */
     private CompletableFuture<Boolean> recordHoleAndFail(HeadUpdate rejectedUpdate, Head storedHead, long storedTo) {
         LostWritesException loss = LostWritesException.ofHole(persistenceId, storedTo + 1, tail.highestSequenceNr());
-        boolean unused = reportLoss.test(loss); // Accepted or not, the writer's state contains the lost events.
+        // The write fails even if the loss is accepted, because the writer's state contains the lost events.
+        boolean unused = reportLoss.test(loss);
         if (isFull(rejectedUpdate.partition().partitionNr(), storedHead)) {
             return failedFuture(loss);
         }
@@ -451,7 +490,7 @@ final class FencedLog {
                 .thenCompose(attempted -> failedFuture(loss));
     }
 
-    /** Whether the events are there although the fence is not ours any more: it was taken after they had been stored. */
+    /** Returns whether the update's events were stored before another journal acquired the fence. */
     private CompletableFuture<Boolean> areEventsStored(HeadUpdate update) {
         List<SerializedEvent> events = update.events();
         return events.isEmpty()
@@ -462,7 +501,10 @@ final class FencedLog {
                         update.after().epoch());
     }
 
-    /** Goes on with the partition that a full one leads to, as an id that has counted on leaves out many. */
+    /**
+     * Erases rows partition by partition. It follows each head to the next partition, because an erased id skips many
+     * partition numbers.
+     */
     private CompletableFuture<Boolean> eraseFromPartition(long partitionNr, long toSequenceNr) {
         PartitionKey partition = partitionKey(partitionNr);
         return partitions
@@ -499,55 +541,51 @@ final class FencedLog {
     }
 
     /**
-     * What stands at the head of a partition of events, in its static columns. It is only ever replaced as a whole and by comparison,
-     * together with the events that a write adds.
+     * The static columns of an event partition. A head is only ever replaced as a whole by compare-and-set, together
+     * with the events of a write.
      *
-     * @param epoch the fence: who took a higher one since has refused all others; 0 if nobody recovered the id yet
-     * @param highestSequenceNr the highest sequence number stored in this partition or before it
-     * @param openedAt {@code highestSequenceNr} when the partition was opened: it holds only events above
-     * @param deletedTo events up to this number are deleted, whether their rows are gone or not
+     * @param epoch the fence epoch; writers with a lower epoch are rejected. 0 if the id has never been recovered
+     * @param highestSequenceNr the highest sequence number stored in this or an earlier partition
+     * @param openedAt the highest sequence number when the partition was opened; the partition holds only later events
+     * @param deletedTo events up to this number count as deleted, even if their rows still exist
      */
     record Head(long epoch, long highestSequenceNr, long openedAt, long deletedTo) {
-        /** A partition that nobody has opened: its columns are null. */
+        /** The head of a partition that has not been opened, whose columns are null. */
         static final Head NONE = new Head(0, 0, 0, 0);
 
-        /** The same under a higher epoch, which refuses whoever holds this one. */
         Head withNextEpoch() {
             return new Head(epoch + 1, highestSequenceNr, openedAt, deletedTo);
         }
 
-        /** The same with events up to a number. */
         Head withHighestSequenceNr(long sequenceNr) {
             return new Head(epoch, sequenceNr, openedAt, deletedTo);
         }
 
-        /** The same without the events up to a number. */
         Head withDeletedTo(long upToSequenceNr) {
             return new Head(epoch, highestSequenceNr, openedAt, Math.max(deletedTo, upToSequenceNr));
         }
 
-        /** What the partition after this one begins with. */
         Head nextPartitionHead() {
             return new Head(epoch, highestSequenceNr, highestSequenceNr, deletedTo);
         }
     }
 
     /**
-     * The last partition of a persistence id, as whoever holds the fence knows it.
+     * A partition of a persistence id and its head, usually the last partition as cached by the fence holder.
      *
-     * @param partitionNr which partition it is
-     * @param head what stands at its head
-     * @param highestSequenceNr the highest sequence number stored; above that of the head where events are added without changing it
+     * @param partitionNr the number of the partition
+     * @param head the partition's head
+     * @param highestSequenceNr the highest stored sequence number, which exceeds that of the head after unfenced writes
      */
     record Tail(long partitionNr, Head head, long highestSequenceNr) {
-        /** Of an id that was never written. */
+        /** The tail of an id that has never been written. */
         static final Tail NEW = new Tail(0, Head.NONE, 0);
 
         static Tail of(long partitionNr, Head head) {
             return new Tail(partitionNr, head, head.highestSequenceNr());
         }
 
-        /** The head with all that is known to be stored. */
+        /** Returns the head advanced over any unfenced writes. */
         Head upToDateHead() {
             return head.withHighestSequenceNr(highestSequenceNr);
         }

@@ -43,7 +43,7 @@ final class FrozenServerDetector {
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration CHECK_BACKOFF = Duration.ofMillis(500);
 
-    /** Keeps an overloaded cluster from having its requests chased from server to server. */
+    /** Prevents the detector from disconnecting one server after another when the whole cluster is overloaded. */
     private static final Duration DISCONNECT_BACKOFF = Duration.ofSeconds(3);
 
     /** How many servers without requests in flight are pinged for comparison. */
@@ -69,7 +69,7 @@ final class FrozenServerDetector {
         this.session = (DefaultSession) session;
     }
 
-    /** Returns the request's result, and checks the servers for as long as that is overdue. */
+    /** Returns the request's result, and pings the servers periodically while the request is slow. */
     <T> CompletableFuture<T> watch(CompletionStage<T> request) {
         CompletableFuture<T> result = request.toCompletableFuture();
         checkWhilePending(result);
@@ -149,7 +149,10 @@ final class FrozenServerDetector {
         }
     }
 
-    /** A pool hands out only its least busy channel. Each call reserves a stream on it, so all channels get their turn. */
+    /**
+     * A pool exposes only its least busy channel. Each call reserves a stream on that channel, so repeated calls return
+     * all of them.
+     */
     private static Set<DriverChannel> channelsOf(ChannelPool pool) {
         Set<DriverChannel> channels = new HashSet<>();
         while (channels.size() < pool.size()) {

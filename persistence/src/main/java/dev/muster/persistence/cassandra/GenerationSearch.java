@@ -8,11 +8,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 
 /**
- * Finds the lives of an id that has been erased, without visiting each of them.
+ * Locates the generations of a repeatedly erased persistence id without visiting each of them.
  *
- * <p>A life ends at a multiple of the life span, called a boundary here, and the next life opens the partition with that number. So the
- * partitions of all boundaries up to the current life exist, and later ones do not, which permits an exponential search. The results
- * are only shortcuts: for an id that is numbered in any other way they point to an earlier partition, and the caller walks from there.
+ * <p>A generation ends at a multiple of the generation span, called a boundary here, and the next generation opens the
+ * partition for that sequence number. The partitions of all boundaries up to the current generation therefore exist and
+ * later ones do not, which permits an exponential search. The results are only shortcuts: for an id that is numbered in
+ * any other way they point to an earlier partition, and the caller walks on from there.
  */
 final class GenerationSearch {
     private final LongFunction<CompletableFuture<Head>> readHead;
@@ -30,7 +31,10 @@ final class GenerationSearch {
         return searchExponentially(fullPartition, (fullPartition.highestSequenceNr() - 1) / generationSpan, 1);
     }
 
-    /** Returns the number after which the life began that stores, or would store, the event after {@code sequenceNr}; 0 if unknown. */
+    /**
+     * Returns the boundary that precedes the generation which contains, or would contain, the event after
+     * {@code sequenceNr}. Returns 0 if it is unknown.
+     */
     CompletableFuture<Long> findGenerationStart(long sequenceNr) {
         long boundary = sequenceNr / generationSpan;
         if (boundary <= 0) {

@@ -10,13 +10,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * The entries of the most recently read seconds. Every stripe needs all entries of a second, so the readers of one node
- * share the queries. A second is read only after it was closed, which makes any one read complete. Thread safe.
+ * Caches the index entries of recently read seconds. Every stripe needs all entries of a second, so the readers of one
+ * node share the queries. A second is read only after it has been closed, so cached entries never go stale. Thread
+ * safe.
  */
 final class IndexEntryCache {
     private static final int MAX_ENTRIES = 50_000;
 
-    /** Kept however many entries they have. */
+    /** This many seconds stay cached even if they exceed the entry limit. */
     private static final int MIN_SECONDS = 32;
 
     record Key(String type, long second, Slices slices) {}

@@ -17,14 +17,14 @@ import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * Reads the events that an index entry lists. Thread safe.
+ * Loads the events that an index entry refers to. Thread safe.
  *
- * <p>A write is announced in the index before it is made, so its events may not be there yet. The reader passes such an entry
- * only when the write has succeeded or can no longer succeed, which is when its writer has lost the fence. If neither happens
- * within {@link #MAX_WAIT}, the writer has probably died, and the reader revokes its fence.
+ * <p>A write is announced in the index before it is made, so its events may not exist yet. The reader moves past such
+ * an entry only when the write has succeeded or can no longer succeed, which is the case once its writer has lost the
+ * fence. If neither happens within {@link #MAX_WAIT}, the writer has probably died, and the reader revokes its fence.
  */
 final class IndexedEventReader {
-    /** Longer than a write takes with all its retries. */
+    /** Must exceed the duration of a write including all its retries. */
     static final Duration MAX_WAIT = Duration.ofSeconds(15);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);

@@ -18,10 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * The replication of a keyspace, and the risks that it carries.
+ * The replication settings of a keyspace, with checks for settings that risk availability or durability.
  *
- * @param factors the number of replicas per data center. {@code SimpleStrategy} has the single key {@link #SIMPLE_STRATEGY_KEY},
- *     and a strategy that Muster does not know has none
+ * @param factors the number of replicas per data center. {@code SimpleStrategy} has the single key
+ *     {@link #SIMPLE_STRATEGY_KEY}, and an unrecognized strategy has none
  * @param hasDurableWrites whether writes go through the commit log
  */
 record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurableWrites) {
@@ -73,7 +73,9 @@ record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurabl
                 .collect(Collectors.joining("", "{'class': '" + strategy + "'", "}"));
     }
 
-    /** Returns one message for each risk. A single server on this machine is for development, so one replica is fine. */
+    /**
+     * Returns one message for each risk. A single server on this machine is for development, so one replica is fine.
+     */
     List<String> findWarnings(CassandraSettings settings, Map<String, Integer> servers) {
         String subject = "The keyspace [" + settings.keyspace() + "] ";
         String remedy = " Change it with ALTER KEYSPACE, then run a full repair.";

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A driver session whose tables exist, with the state that is valid only for that session. Thread safe. */
+/**
+ * A connected driver session on a keyspace whose tables exist, together with its prepared statements and its
+ * frozen-server detector. Thread safe.
+ */
 final class OpenSession {
     private final CqlSession session;
     private final String keyspace;

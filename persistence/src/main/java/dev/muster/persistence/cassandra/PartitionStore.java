@@ -7,12 +7,18 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What the fence needs of a store: partitions whose heads are changed by comparison, each by itself. */
+/**
+ * The storage operations that {@link FencedLog} needs: event partitions with a head that supports compare-and-set.
+ * There are no transactions across partitions.
+ */
 interface PartitionStore {
-    /** One partition of the events of one persistence id. */
+    /** Identifies one event partition of one persistence id. */
     record PartitionKey(String persistenceId, long partitionNr) {}
 
-    /** To replace the head of a partition and add events to it, all or nothing; the events count as written under the new epoch. */
+    /**
+     * An atomic request to replace a partition's head and insert events. The events are stored under the epoch of the
+     * new head.
+     */
     record HeadUpdate(PartitionKey partition, Head before, Head after, List<SerializedEvent> events) {
         public HeadUpdate {
             events = List.copyOf(events);
@@ -20,11 +26,12 @@ interface PartitionStore {
     }
 
     /**
-     * What became of a change.
+     * The outcome of a compare-and-set: applied, rejected or unknown.
      *
-     * @param isApplied whether it was made
-     * @param currentHead the head that stands there now
-     * @param unknownOutcome if the store did not say: then it may have been made, or may be made later
+     * @param isApplied whether the update is known to have been applied
+     * @param currentHead the head after the attempt
+     * @param unknownOutcome non-null if the outcome is unknown, in which case the update may have been applied or may
+     *     still be applied
      */
     record UpdateResult(
             boolean isApplied, Head currentHead, @Nullable UnknownOutcomeException unknownOutcome) {
@@ -41,24 +48,24 @@ interface PartitionStore {
         }
     }
 
-    /** The head that stands there. A change that was cut short may show or not, and may show later. */
+    /** Reads the head. An interrupted update may or may not be visible, and may become visible later. */
     CompletableFuture<Head> readHead(PartitionKey partition);
 
-    /** The head that stands there after each change that was cut short has either been completed or become impossible. */
+    /** Reads the head after every interrupted update has either been completed or been ruled out. */
     CompletableFuture<Head> readHeadSerially(PartitionKey partition);
 
-    /** Makes the change if the head is still the one before; otherwise changes nothing. */
+    /** Applies the update if the stored head equals {@code update.before()}; otherwise changes nothing. */
     CompletableFuture<UpdateResult> compareAndSet(HeadUpdate update);
 
-    /** Adds events whatever the head is. Adding the same again changes nothing. */
+    /** Inserts events without checking or updating the head. Idempotent. */
     CompletableFuture<Boolean> insertUnfenced(PartitionKey partition, long epoch, List<SerializedEvent> events);
 
-    /** Whether an event stands there that was written under an epoch. */
+    /** Returns whether the partition contains an event with this sequence number that was written under this epoch. */
     CompletableFuture<Boolean> containsEvent(PartitionKey partition, long sequenceNr, long epoch);
 
-    /** The highest sequence number of the events that stand there; 0 if there are none. */
+    /** Returns the highest sequence number among the partition's rows, or 0 if it has none. */
     CompletableFuture<Long> readHighestSequenceNr(PartitionKey partition);
 
-    /** Takes the rows of deleted events away, up to a sequence number. */
+    /** Removes the rows of deleted events up to a sequence number, inclusive. */
     CompletableFuture<Boolean> deleteRows(PartitionKey partition, long toSequenceNr);
 }

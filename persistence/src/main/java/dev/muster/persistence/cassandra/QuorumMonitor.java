@@ -37,7 +37,7 @@ final class QuorumMonitor {
         this.consistency = DriverSettings.writeQuorum(settings.driver());
     }
 
-    /** Records that a conditional write was decided, which takes a quorum. */
+    /** Records that a conditional write completed, which proves that a quorum is available. */
     void onConditionalWrite() {
         hasWritten = true;
     }

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./muster ctl schema}: shows or makes the tables. */
+/**
+ * Implements {@code ./muster ctl schema}, which prints ({@code --print}) or creates ({@code --apply}) Muster's
+ * Cassandra tables.
+ */
 public final class SchemaCommand {
     private static final String USAGE = """
             usage: muster ctl schema --print | --apply [OPTIONS]
@@ -50,21 +53,23 @@ public final class SchemaCommand {
     private SchemaCommand() {}
 
     /**
-     * Exit codes: 0 if all is well, 1 if the tables cannot be made, 2 if the arguments or settings make no sense.
+     * Runs the command and exits the JVM: with 0 on success, 1 if the tables cannot be created, and 2 if the arguments
+     * or settings are invalid.
      *
-     * @param arguments see the usage
+     * @param arguments {@code --print} or {@code --apply}, optionally with {@code --copies}, {@code --servers},
+     *     {@code --datacenter}, {@code --keyspace} and {@code --config}
      */
     public static void main(String[] arguments) throws Exception {
         StoreCommandResult.runAndExit(() -> new StoreCommandResult(0, run(List.of(arguments))));
     }
 
     /**
-     * Does what the arguments say.
+     * Runs the command without exiting.
      *
-     * @return what to tell
-     * @throws IllegalArgumentException if they make no sense
+     * @return the text to print
+     * @throws IllegalArgumentException if the arguments are invalid
      * @throws ConfigException if the settings cannot be read
-     * @throws IllegalStateException if the tables cannot be made
+     * @throws IllegalStateException if the tables cannot be created
      */
     static String run(List<String> arguments) {
         Options options = new Options();
@@ -124,7 +129,7 @@ public final class SchemaCommand {
         }
     }
 
-    /** Replicas without a server count as down from the start. */
+    /** Replicas without a server would count as down from the start. */
     private static void requireEnoughServers(KeyspaceReplication requested, Map<String, Integer> servers) {
         requested.factors().forEach((datacenter, factor) -> {
             int available = servers.getOrDefault(datacenter, 0);

@@ -6,11 +6,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** An {@link SerializedValue} value in the three columns that it has in every table. */
+/** Maps an {@link SerializedValue} to and from its three adjacent columns: serializer id, manifest and payload. */
 final class SerializedColumns {
     private SerializedColumns() {}
 
-    /** Adds what stands in the columns; the bytes are not copied. */
+    /** Appends the three bind values. The payload is wrapped, not copied. */
     static void appendTo(List<@Nullable Object> values, SerializedValue serialized) {
         byte[] bytes = serialized.bytes();
         values.add(serialized.serializerId());
@@ -18,7 +18,7 @@ final class SerializedColumns {
         values.add(bytes == null ? null : ByteBuffer.wrap(bytes));
     }
 
-    /** What stands in three columns, the first of which is given. */
+    /** Reads the value from the three columns that start at {@code firstColumn}. */
     static SerializedValue read(Row row, String firstColumn) {
         int first = row.getColumnDefinitions().firstIndexOf(firstColumn);
         ByteBuffer payload = row.getByteBuffer(first + 2);

@@ -12,9 +12,9 @@ import java.util.Map;
 import org.slf4j.Logger;
 import picocli.CommandLine.Option;
 
-/** The options by which a command finds Cassandra. Not thread safe. */
+/** The command-line options that select a Cassandra cluster and keyspace. Not thread safe. */
 public final class ServerOptions {
-    /** What they are, for a usage. */
+    /** The help text for these options. */
     public static final String USAGE = """
               --servers HOST:PORT,...  the Cassandra contact points; default 127.0.0.1:9042
               --datacenter NAME        the local data center; default datacenter1
@@ -45,7 +45,7 @@ public final class ServerOptions {
     }
 
     /**
-     * A whole configuration, with defaults for what was not given.
+     * Returns a root configuration built from the options, the environment, the configuration file and the defaults.
      *
      * @throws ConfigException if the file cannot be read
      */

@@ -22,10 +22,12 @@ import org.apache.pekko.actor.Extension;
 import org.slf4j.Logger;
 
 /**
- * The time of the Cassandra servers, which the event index uses so that one node's wrong clock affects no other node.
+ * A clock that follows the time of the Cassandra servers. The event index uses it so that one node's wrong clock
+ * affects no other node.
  *
- * <p>It takes the median of three readings (Cristian's algorithm) and continues with the monotonic clock, so a jump of the
- * node's wall clock has no effect either. While the store is in use, it measures again once a minute. Thread safe.
+ * <p>It takes the median of three measurements (Cristian's algorithm) and then advances with the monotonic clock, so a
+ * jump of the node's wall clock has no effect either. While the store is in use, it measures again once a minute.
+ * Thread safe.
  */
 final class StoreClock implements AsyncClock, Extension {
     private static final Logger LOG = OneLineLogger.of(StoreClock.class);
@@ -65,7 +67,7 @@ final class StoreClock implements AsyncClock, Extension {
         return ID.get(system);
     }
 
-    /** Completes once the clock has been measured. Before that, {@link #millis} is the node's own time. */
+    /** Completes once the skew has been measured. Until then, {@link #millis} returns the node's own time. */
     CompletableFuture<Boolean> whenMeasured() {
         return isMeasured ? completedFuture(true) : measure();
     }
@@ -74,7 +76,8 @@ final class StoreClock implements AsyncClock, Extension {
     public long millis() {
         if (isMeasured && local.nanos() - measuredNanos >= REFRESH_NANOS) {
             measuredNanos = local.nanos();
-            CompletableFuture<Boolean> unused = measure(); // If it fails, the previous offset stays.
+            // If the measurement fails, the previous offset stays in effect.
+            CompletableFuture<Boolean> unused = measure();
         }
         return monotonicMillis() + offsetMillis;
     }
@@ -114,7 +117,8 @@ final class StoreClock implements AsyncClock, Extension {
                     });
                 })
                 .exceptionallyCompose(failure -> PluginFutures.unwrap(failure) instanceof QueryValidationException
-                        ? completedFuture(new SkewSample(0, 0)) // A compatible product may lack the function.
+                        // A Cassandra-compatible database may lack the now() function.
+                        ? completedFuture(new SkewSample(0, 0))
                         : failedFuture(failure));
     }
 

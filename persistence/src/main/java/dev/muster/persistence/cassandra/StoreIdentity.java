@@ -3,10 +3,10 @@ package dev.muster.persistence.cassandra;
 import java.util.UUID;
 
 /**
- * What a keyspace says about itself.
+ * The metadata row that identifies a keyspace as a Muster store.
  *
- * @param identity tells it from another, whatever their names
- * @param eventsPerPartition after how many sequence numbers a new partition begins
- * @param createdSecond when its tables were made, in seconds since 1970; nothing was stored before
+ * @param identity a random id that distinguishes this store from others, even those with the same keyspace name
+ * @param eventsPerPartition the number of sequence numbers after which a new partition starts
+ * @param createdSecond the epoch second at which the tables were created; no event is older
  */
 public record StoreIdentity(UUID identity, long eventsPerPartition, long createdSecond) {}

@@ -1,4 +1,7 @@
-/** The store in Cassandra: each write is conditional on the fence of its entity, and readers follow the events of a type in the order of their commits. */
+/**
+ * The Cassandra store: journal, snapshot store, durable state store and event log. Writes are lightweight transactions
+ * that check the entity's fence, and readers follow the events of a type through a time-bucketed index.
+ */
 @NullMarked
 package dev.muster.persistence.cassandra;
 

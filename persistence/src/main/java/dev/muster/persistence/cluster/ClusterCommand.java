@@ -23,7 +23,10 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 
-/** {@code ./muster ctl cluster}: shows the record of a cluster, and lets it go on without members that are lost for good. */
+/**
+ * Implements {@code ./muster ctl cluster}. {@code show} prints the voting members in a cluster's record.
+ * {@code without} removes permanently lost members, so that a cluster that has lost its quorum can continue.
+ */
 public final class ClusterCommand {
     private static final String CONFIRM_FLAG = "--they-are-stopped";
 
@@ -53,26 +56,28 @@ public final class ClusterCommand {
         }
     }
 
-    /** What the arguments say. */
+    /** The parsed command line. */
     private record ParsedCommand(String action, String clusterName, List<String> lostAddresses, boolean isConfirmed) {}
 
     private ClusterCommand() {}
 
     /**
-     * Exit codes: 0 if all is well, 1 if it cannot be done now, 2 if the arguments make no sense.
+     * Runs the command and exits the JVM: with 0 on success, 1 if the operation is unconfirmed or currently impossible,
+     * and 2 if the arguments are invalid.
      *
-     * @param arguments see the usage
+     * @param arguments {@code show NAME} or {@code without NAME HOST:PORT,...}, followed by options
      */
     public static void main(String[] arguments) throws Exception {
         StoreCommandResult.runAndExit(() -> new StoreCommandResult(0, run(List.of(arguments), System.getenv())));
     }
 
     /**
-     * Does what the arguments say.
+     * Runs the command without exiting.
      *
-     * @return what to tell
-     * @throws IllegalArgumentException if they make no sense
-     * @throws IllegalStateException if it cannot be done now; nothing was changed then
+     * @return the text to print
+     * @throws IllegalArgumentException if the arguments are invalid
+     * @throws IllegalStateException if the operation is unconfirmed or currently impossible; the record is then
+     *     unchanged
      */
     static String run(List<String> arguments, Map<String, String> environment) throws InterruptedException {
         Options options = new Options(environment);
@@ -120,7 +125,10 @@ public final class ClusterCommand {
         }
     }
 
-    /** The longest lease that a node may have, whichever profile it runs with. */
+    /**
+     * Returns the longest node lease plus guard time among all downing profiles, because the nodes' profile is unknown
+     * here.
+     */
     private static Duration maxLeaseDuration(Config config) {
         return Stream.of("local", "lan", "wan")
                 .map(profile -> config.getConfig("muster.downing." + profile))

@@ -16,8 +16,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Lets a cluster go on without members that are lost for good, though they are half of it or more. Refuses if one of them answers, or if
- * the record changes while it waits. It cannot see members that run where this machine does not reach them.
+ * Removes permanently lost members from a cluster's record, even if they make up half of the cluster or more. The
+ * removal fails if one of them accepts a connection, or if the record changes during the wait. It cannot detect members
+ * that are running but unreachable from this machine.
  */
 final class LostMemberRemover {
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
@@ -25,27 +26,31 @@ final class LostMemberRemover {
     private final Witness witness;
     private final Duration leaseDuration;
 
-    /** {@code leaseDuration} is how long somebody may act who has lost touch with the others. */
+    /**
+     * Creates a remover.
+     *
+     * @param leaseDuration how long a member may keep acting after it has lost contact with the others
+     */
     LostMemberRemover(Witness witness, Duration leaseDuration) {
         this.witness = witness;
         this.leaseDuration = leaseDuration;
     }
 
     /**
-     * The record as it is.
+     * Reads the current record.
      *
-     * @throws IllegalStateException if the store does not answer, or keeps none
+     * @throws IllegalStateException if the store does not respond or has no record of the cluster
      */
     ClusterRecord readRecord() {
         return awaitRecord(witness::read);
     }
 
     /**
-     * Records that the members at {@code addresses} are out.
+     * Waits for the leases of the members at {@code addresses} to expire, and then records them as removed.
      *
-     * @return the record from now on
-     * @throws IllegalArgumentException if nobody is recorded at one of them
-     * @throws IllegalStateException if one of them answers, or the record changes meanwhile
+     * @return the updated record
+     * @throws IllegalArgumentException if no member is recorded at one of the addresses
+     * @throws IllegalStateException if one of the members accepts a connection, or the record changes in the meantime
      */
     ClusterRecord removeMembers(List<String> addresses) throws InterruptedException {
         ClusterRecord before = readRecord();
@@ -67,7 +72,6 @@ final class LostMemberRemover {
         return stored;
     }
 
-    /** The voters at these addresses. */
     static SortedSet<NodeId> findVoters(List<String> addresses, ClusterRecord record) {
         SortedSet<NodeId> found = new TreeSet<>();
         for (String address : addresses) {

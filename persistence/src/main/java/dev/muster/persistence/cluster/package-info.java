@@ -1,4 +1,7 @@
-/** What an operator sees and changes of the record that the store keeps of a cluster. */
+/**
+ * The {@code muster ctl cluster} command, with which an operator inspects and edits a cluster's membership record in
+ * the store.
+ */
 @NullMarked
 package dev.muster.persistence.cluster;
 

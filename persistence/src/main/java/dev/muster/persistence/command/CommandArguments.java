@@ -8,12 +8,16 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** Reads the options of a command. The last value of an option counts, and an argument that begins with {@code @} is text like any other. */
+/**
+ * Parses command-line options with picocli. If an option is repeated, its last value wins. Arguments that start with
+ * {@code @} are not expanded as files.
+ */
 public final class CommandArguments {
     private CommandArguments() {}
 
     /**
-     * Fills the annotated fields of {@code options}; what is no option of these is {@linkplain ParseResult#unmatched unmatched}.
+     * Fills the annotated fields of {@code options}. All other arguments are returned as
+     * {@linkplain ParseResult#unmatched unmatched}.
      *
      * @throws ParameterException if an option lacks its value
      */
@@ -27,9 +31,9 @@ public final class CommandArguments {
     }
 
     /**
-     * The same for a command that takes no empty value, and no other arguments than its options and those that pass {@code isPositional}.
+     * Parses strictly: rejects empty option values, and unmatched arguments that do not satisfy {@code isPositional}.
      *
-     * @throws IllegalArgumentException names what cannot be used, before the usage
+     * @throws IllegalArgumentException if an argument is invalid; the message names it and includes the usage text
      */
     public static ParseResult parse(
             Object options, List<String> arguments, Predicate<String> isPositional, String usage) {
@@ -57,7 +61,6 @@ public final class CommandArguments {
         return parsed;
     }
 
-    /** The failure for arguments that make no sense. */
     public static IllegalArgumentException invalidArguments(String arguments, String usage) {
         return new IllegalArgumentException("cannot use '" + arguments.strip() + "'; " + usage);
     }

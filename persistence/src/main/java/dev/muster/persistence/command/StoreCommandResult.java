@@ -4,13 +4,16 @@ import com.typesafe.config.ConfigException;
 import java.util.concurrent.Callable;
 
 /**
- * What came of a command.
+ * The exit code and output of a command.
  *
- * @param exitCode 0 if all is well, 1 if something is damaged or missing
- * @param text what to tell
+ * @param exitCode 0 on success, or 1 if data is damaged or missing
+ * @param text the text to print to standard output
  */
 public record StoreCommandResult(int exitCode, String text) {
-    /** Runs a command, tells what came of it and ends the process: with 1 if it cannot be done now, with 2 if arguments or settings make no sense. */
+    /**
+     * Runs a command, prints its result and exits the JVM. An {@link IllegalStateException} exits with 1, and invalid
+     * arguments or settings exit with 2.
+     */
     public static void runAndExit(Callable<StoreCommandResult> command) throws Exception {
         try {
             StoreCommandResult result = command.call();

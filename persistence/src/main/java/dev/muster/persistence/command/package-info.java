@@ -1,4 +1,4 @@
-/** How the commands that work on a store read their arguments, and how they end. */
+/** Argument parsing and exit codes for the commands that work directly on a store. */
 @NullMarked
 package dev.muster.persistence.command;
 

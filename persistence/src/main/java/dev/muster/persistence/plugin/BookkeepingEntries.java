@@ -31,8 +31,9 @@ public final class BookkeepingEntries {
     }
 
     /**
-     * Returns whether an entity wrote this entry, so that no sequence number before it was skipped: an entity makes one write at a time
-     * and stops if it fails. Other persistent actors may continue, which leaves the numbers of rejected events unused.
+     * Returns whether an entity wrote this entry, so that no sequence number before it was skipped: an entity makes one
+     * write at a time and stops if it fails. Other persistent actors may continue, which leaves the numbers of rejected
+     * events unused.
      */
     public static boolean isWrittenByEntity(@Nullable Integer serializerId, @Nullable String manifest) {
         return serializerId != null

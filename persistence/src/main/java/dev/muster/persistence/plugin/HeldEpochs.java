@@ -4,9 +4,11 @@ import java.util.Map;
 import java.util.WeakHashMap;
 
 /**
- * The epoch that a state store took for each id it read. Nobody tells a store when an entity has ended, so it remembers an epoch for as long
- * as somebody has the very string by which the id was read: entities keep theirs while they live. Whoever has let go of it holds no fence: its
- * next write is refused, and it has to read again. Thread safe.
+ * Tracks the fence epoch that a state store acquired for each persistence id it has read. Thread safe.
+ *
+ * <p>Pekko does not notify a state store when an entity stops, so the map is weakly keyed by the {@code String}
+ * instance with which the id was read. An entity holds that instance while it is active. Once the instance is garbage
+ * collected the epoch is gone, so a further write is rejected until the state is read again.
  */
 public final class HeldEpochs {
     private final Map<String, EpochAndRevision> epochs = new WeakHashMap<>();
@@ -14,16 +16,16 @@ public final class HeldEpochs {
     /** An epoch, and the highest revision that the store has returned or acknowledged since the epoch was taken. */
     private record EpochAndRevision(long epoch, long revision) {}
 
-    /** The fence of an id was taken. Of several that took it the last one counts. */
+    /** Records a newly acquired epoch. If several readers acquire the fence, the highest epoch wins. */
     public synchronized void recordAcquired(String persistenceId, long epoch) {
         if (epochOf(persistenceId) < epoch) {
-            // An entry keeps the string that it was made with, which may be that of an entity before.
+            // A put alone would keep the old key instance, which may belong to a previous activation of the entity.
             epochs.remove(persistenceId);
             epochs.put(persistenceId, new EpochAndRevision(epoch, 0));
         }
     }
 
-    /** The epoch that is held for an id; 0 if none is. */
+    /** Returns the epoch held for an id, or 0 if none is held. */
     public synchronized long epochOf(String persistenceId) {
         EpochAndRevision held = epochs.get(persistenceId);
         return held == null ? 0 : held.epoch();

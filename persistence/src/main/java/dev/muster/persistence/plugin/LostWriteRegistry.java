@@ -18,8 +18,9 @@ import org.apache.pekko.actor.Extension;
 import org.slf4j.Logger;
 
 /**
- * The acknowledged writes that the stores of one actor system were found to have lost. A loss is logged once and is a store fault until
- * the node restarts, unless the operator has accepted it in {@value #SETTING}. Thread safe.
+ * Records the acknowledged writes that the stores of one actor system were found to have lost. A loss is logged once
+ * and remains a store fault until the node restarts, unless the operator has accepted it in {@value #SETTING}. Thread
+ * safe.
  */
 public final class LostWriteRegistry implements Extension {
     static final String SETTING = "muster.accepted-losses";
@@ -40,7 +41,6 @@ public final class LostWriteRegistry implements Extension {
         StoreHealth.of(system).watch(this::fault);
     }
 
-    /** Returns the instance of an actor system. */
     public static LostWriteRegistry of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }
@@ -71,7 +71,9 @@ public final class LostWriteRegistry implements Extension {
         return false;
     }
 
-    /** Returns a future with the same outcome, which completes after any loss that failed the write has been reported. */
+    /**
+     * Returns a future with the same outcome, which completes after any loss that failed the write has been reported.
+     */
     public <T> CompletableFuture<T> reportLossOnFailure(CompletableFuture<T> write) {
         return write.whenComplete((result, failure) -> {
             if (failure != null && PluginFutures.unwrap(failure) instanceof LostWritesException loss) {
@@ -80,7 +82,9 @@ public final class LostWriteRegistry implements Extension {
         });
     }
 
-    /** Starts a recovery, or fails it if the id has a reported loss: the entity would continue from an outdated state. */
+    /**
+     * Starts a recovery, or fails it if the id has a reported loss: the entity would continue from an outdated state.
+     */
     public <T> CompletableFuture<T> recoverIfIntact(String persistenceId, Supplier<CompletableFuture<T>> recovery) {
         LostWritesException loss;
         synchronized (this) {

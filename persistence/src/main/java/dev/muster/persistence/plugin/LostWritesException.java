@@ -15,7 +15,10 @@ public final class LostWritesException extends RuntimeException {
         this.key = key;
     }
 
-    /** A loss that the store itself shows, so that every node finds it until a setting accepts it. */
+    /**
+     * Creates the exception for a hole in the stored sequence numbers. Every node detects such a loss until the
+     * operator accepts it in the configuration.
+     */
     public static LostWritesException ofHole(String persistenceId, long first, long last) {
         String key = acceptanceKeyOf(persistenceId, last);
         return new LostWritesException(
@@ -26,12 +29,12 @@ public final class LostWritesException extends RuntimeException {
                         + " on all nodes. Then restart them.");
     }
 
-    /** A loss of events that only the memory of this node shows. */
+    /** Creates the exception for lost events that only this node's in-memory state reveals. */
     public static LostWritesException ofEvents(String persistenceId, long first, long last) {
         return ofLossClearedByRestart(persistenceId, "event", first, last);
     }
 
-    /** A loss of revisions of a durable state, which only the memory of this node shows. */
+    /** Creates the exception for lost revisions of a durable state, which only this node's in-memory state reveals. */
     public static LostWritesException ofRevisions(String persistenceId, long first, long last) {
         return ofLossClearedByRestart(persistenceId, "revision", first, last);
     }

@@ -6,21 +6,23 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Runs of nodes as a text: {@code host:port#uid} each, the uid in hexadecimal, with commas between. */
+/**
+ * Converts lists of node ids to and from the stored format: comma-separated {@code host:port#uid}, with the uid in
+ * hexadecimal.
+ */
 public final class NodeListFormat {
     private static final int HEXADECIMAL = 16;
 
     private NodeListFormat() {}
 
-    /** The text for {@code nodes}; empty for nobody. */
     public static String format(Collection<NodeId> nodes) {
         return nodes.stream().map(NodeId::toString).collect(Collectors.joining(","));
     }
 
     /**
-     * The nodes in a text, in its order.
+     * Parses a list, preserving its order. An empty text is an empty list.
      *
-     * @throws IllegalArgumentException if it is damaged
+     * @throws IllegalArgumentException if the text is malformed
      */
     public static List<NodeId> parse(String text) {
         List<NodeId> nodes = new ArrayList<>();

@@ -3,16 +3,19 @@ package dev.muster.persistence.plugin;
 import java.util.NoSuchElementException;
 
 /**
- * The refusal of a replay that would leave out events without a word. An entity loads its snapshot before it takes the fence; in between the
- * owner before may save a newer one and delete the events that it contains. The next recovery finds that snapshot. Who recovers knows by the type above
- * this one that events are deleted, and does not need to know this store.
+ * Fails a replay that would otherwise silently skip deleted events. An entity loads its snapshot before it acquires the
+ * fence. In between, the previous owner may save a newer snapshot and delete the events that it covers. The next
+ * recovery finds that snapshot.
+ *
+ * <p>Callers recognize this case by the superclass, {@link NoSuchElementException}, so they need no dependency on this
+ * module.
  */
 public final class OutdatedSnapshotException extends NoSuchElementException {
     /**
-     * Says what is missing.
+     * Creates the exception.
      *
-     * @param fromSequenceNr the first event that recovery asked for
-     * @param deletedTo the last one that is deleted
+     * @param fromSequenceNr the first event that the recovery requested
+     * @param deletedTo the last deleted event
      */
     public OutdatedSnapshotException(String persistenceId, long fromSequenceNr, long deletedTo) {
         super("The recovery of [" + persistenceId + "] requested events from sequence number " + fromSequenceNr

@@ -6,18 +6,21 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.Future;
 import scala.concurrent.Promise;
 
-/** What futures make of failures, and how they are handed to Pekko. */
+/**
+ * Helpers for unwrapping the failures of futures and for converting futures to the Scala type that Pekko's plugin API
+ * uses.
+ */
 public final class PluginFutures {
     private PluginFutures() {}
 
-    /** The failure itself, not the {@link CompletionException} that stages wrap it in. */
+    /** Returns the cause of a {@link CompletionException}, or any other failure as it is. */
     public static Throwable unwrap(Throwable failure) {
         Throwable cause = failure.getCause();
         return failure instanceof CompletionException && cause != null ? cause : failure;
     }
 
-    /** The same outcome as a Scala future, which fails with the {@link #unwrap}. */
-    @SuppressWarnings("FutureReturnValueIgnored") // the promise carries the outcome
+    /** Converts to a Scala future, unwrapping any failure. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The promise carries the outcome.
     public static <T extends @Nullable Object> Future<T> toScala(CompletableFuture<T> future) {
         Promise<T> promise = Promise.apply();
         future.whenComplete((value, failure) -> {
@@ -30,7 +33,7 @@ public final class PluginFutures {
         return promise.future();
     }
 
-    /** The same without a value. */
+    /** Converts to a Scala future that discards the value. */
     public static Future<@Nullable Void> toScalaVoid(CompletableFuture<?> future) {
         return toScala(future.<@Nullable Void>thenApply(outcome -> null));
     }

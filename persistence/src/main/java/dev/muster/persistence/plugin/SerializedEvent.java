@@ -8,14 +8,18 @@ import org.apache.pekko.persistence.journal.Tagged;
 import org.apache.pekko.serialization.Serialization;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** An event ready to be stored. Tags are dropped: there are no queries by tag. */
+/**
+ * An event with its serialized payload and metadata, ready to be stored. Tags are dropped, because the stores do not
+ * support queries by tag.
+ */
 public record SerializedEvent(PersistentRepr event, SerializedValue payload, SerializedValue metadata) {
-    /** Encodes the events of one atomic write; throws whatever a user's serializer throws. */
+    /** Serializes the events of one atomic write. Propagates any exception from a user's serializer. */
     public static List<SerializedEvent> serializeAll(AtomicWrite write, Serialization serialization) {
         List<SerializedEvent> serialized = new ArrayList<>();
         long nowMillis = System.currentTimeMillis();
         for (PersistentRepr event : CollectionConverters.asJava(write.payload())) {
-            boolean hasTimestamp = event.timestamp() != 0; // classic persistent actors leave that to the journal
+            boolean hasTimestamp =
+                    event.timestamp() != 0; // Classic persistent actors leave the timestamp to the journal.
             serialized.add(serialize(hasTimestamp ? event : event.withTimestamp(nowMillis), serialization));
         }
         return serialized;
@@ -29,12 +33,10 @@ public record SerializedEvent(PersistentRepr event, SerializedValue payload, Ser
                 SerializedValue.serializeMetadata(serialization, event.metadata()));
     }
 
-    /** The same with another time. */
     public SerializedEvent withTimestamp(long millis) {
         return new SerializedEvent(event.withTimestamp(millis), payload, metadata);
     }
 
-    /** The number of the event in its stream. */
     public long sequenceNr() {
         return event.sequenceNr();
     }

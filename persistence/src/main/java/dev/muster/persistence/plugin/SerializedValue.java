@@ -8,32 +8,37 @@ import org.apache.pekko.serialization.Serializers;
 import org.jspecify.annotations.Nullable;
 import scala.Option;
 
-/** A value as Pekko's serialization wrote it: three columns. */
-@SuppressWarnings("ArrayRecordComponent") // never compared
+/** A value serialized with Pekko serialization, in the form of the three columns that every table uses for it. */
+@SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
 public record SerializedValue(
         @Nullable Integer serializerId, @Nullable String manifest, byte @Nullable [] bytes) {
-    /** What stands in the columns of a value that is absent. */
+    /** The representation of an absent value: all three columns are null. */
     public static final SerializedValue ABSENT = new SerializedValue(null, null, null);
 
-    /** Encodes a value; throws whatever its serializer throws, also if there is none. */
+    /**
+     * Serializes a value. Throws if no serializer is configured for it, and propagates any exception from the
+     * serializer.
+     */
     public static SerializedValue serialize(Serialization serialization, Object value) {
         Serializer serializer = serialization.findSerializerFor(value);
         byte[] bytes = serialization.serialize(value).get();
         return new SerializedValue(serializer.identifier(), Serializers.manifestFor(serializer, value), bytes);
     }
 
-    /** The same for the metadata of an event or a snapshot, which mostly has none. */
+    /** Serializes the optional metadata of an event or a snapshot. */
     public static SerializedValue serializeMetadata(Serialization serialization, Option<Object> metadata) {
         return metadata.isEmpty() ? ABSENT : serialize(serialization, metadata.get());
     }
 
-    /** Decodes the value in three columns, the first of which is given; null if it is absent. */
+    /**
+     * Deserializes the value in the three columns that start at {@code firstColumn}, or returns null if it is absent.
+     */
     public static @Nullable Object readAndDeserialize(Serialization serialization, ResultSet row, int firstColumn)
             throws SQLException {
         return fromColumns(row, firstColumn).deserialize(serialization);
     }
 
-    /** What stands in three columns, the first of which is given. */
+    /** Reads the three columns that start at {@code firstColumn}, without deserializing them. */
     public static SerializedValue fromColumns(ResultSet row, int firstColumn) throws SQLException {
         byte[] bytes = row.getBytes(firstColumn + 2);
         return bytes == null
@@ -41,7 +46,7 @@ public record SerializedValue(
                 : new SerializedValue(row.getInt(firstColumn), row.getString(firstColumn + 1), bytes);
     }
 
-    /** The value; null if it is absent. */
+    /** Returns the deserialized value, or null if it is absent. */
     public @Nullable Object deserialize(Serialization serialization) {
         if (bytes == null || serializerId == null) {
             return null;

@@ -10,27 +10,33 @@ import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.serialization.Serialization;
 import scala.concurrent.Future;
 
-/** What one actor hands over to a journal at once, ready to be stored as a whole; what cannot be serialized is rejected alone. */
+/**
+ * The serialized form of the writes that one actor submits to a journal in one call. They are stored atomically, except
+ * that a write which cannot be serialized is rejected individually.
+ */
 public final class SerializedWrites {
     private final List<Optional<Exception>> results = new ArrayList<>();
     private final List<SerializedEvent> events = new ArrayList<>();
     private String persistenceId = "";
 
-    /** Encodes the writes, and counts those that are rejected. */
+    /** Serializes the writes, and counts those that are rejected. */
     public SerializedWrites(Iterable<AtomicWrite> writes, Serialization serialization, JournalMetrics metrics) {
         for (AtomicWrite write : writes) {
             persistenceId = write.persistenceId();
             try {
                 events.addAll(SerializedEvent.serializeAll(write, serialization));
                 results.add(Optional.empty());
-            } catch (Exception unserializable) { // whatever a user's serializer throws rejects this write alone
+            } catch (Exception unserializable) { // Any exception from a user's serializer rejects only this write.
                 metrics.countRejected();
                 results.add(Optional.of(unserializable));
             }
         }
     }
 
-    /** Has the events stored, if there are any left, by a function of the persistence id and the events; then gives Pekko the verdicts. */
+    /**
+     * Passes the persistence id and the serialized events, if there are any, to {@code store}. Then returns the result
+     * of each write in the form that Pekko expects: empty for success, or the serialization error.
+     */
     public Future<Iterable<Optional<Exception>>> storeWith(
             BiFunction<String, List<SerializedEvent>, CompletableFuture<?>> store) {
         return PluginFutures.toScala(
@@ -39,7 +45,7 @@ public final class SerializedWrites {
                         : store.apply(persistenceId, events).thenApply(stored -> results));
     }
 
-    /** Counts a write of so many events, or a deletion, by its outcome. */
+    /** Updates the metrics when a write completes. For a deletion, {@code eventCount} is 0. */
     public static <T> CompletableFuture<T> recordMetrics(
             JournalMetrics metrics, CompletableFuture<T> write, int eventCount) {
         return write.whenComplete((done, failure) -> {

@@ -2,7 +2,7 @@ package dev.muster.persistence.plugin;
 
 import dev.muster.persistence.Slices;
 
-/** The slices whose number leaves the remainder {@code index} when divided by {@code count}. */
+/** The set of slices for which {@code slice % count == index}. */
 public record SliceStripe(int index, int count) {
     public static final SliceStripe ALL = new SliceStripe(0, 1);
 

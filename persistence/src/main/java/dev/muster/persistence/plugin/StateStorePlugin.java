@@ -15,33 +15,37 @@ import org.apache.pekko.serialization.SerializationExtension;
 import scala.concurrent.Future;
 
 /**
- * What the durable state plugins share: how Pekko calls them from Java and from Scala, how states are encoded, and what is counted. Reading a
- * state takes the fence of its persistence id, as recovery from the journal does: whoever wrote it before is refused from then on, so
- * only the entity itself may read through here, and it writes with the very string by which it read ({@link HeldEpochs}), as Pekko's own
- * behaviors do. Tags are dropped: there are no queries by tag.
+ * The base class of the durable state plugins. It provides Pekko's Java and Scala interfaces, serialization and
+ * metrics.
+ *
+ * <p>Reading a state acquires the fence of its persistence id, as recovery from a journal does, and locks out the
+ * previous writer. Only the entity itself may therefore read through this plugin. It must write with the same
+ * {@code String} instance that it read with (see {@link HeldEpochs}), as Pekko's own behaviors do. Tags are dropped,
+ * because the stores do not support queries by tag.
  */
 public abstract class StateStorePlugin implements DurableStateStoreProvider {
     private final Serialization serialization;
     private final JournalMetrics metrics;
     private final LostWriteRegistry lostWrites;
 
-    /** For the states of one actor system. */
     protected StateStorePlugin(ExtendedActorSystem system) {
         this.serialization = SerializationExtension.get(system);
         this.metrics = JournalMetrics.of(system);
         this.lostWrites = LostWriteRegistry.of(system);
     }
 
-    /** Takes the fence of an id and gives its state, made by {@link #toGetObjectResult}. */
+    /** Acquires the fence of an id and returns its state, built with {@link #toGetObjectResult}. */
     protected abstract CompletableFuture<GetObjectResult<Object>> acquireFenceAndRead(String persistenceId);
 
-    /** Stores a state, or that there is none any more, if this store holds the fence and the revision is the next one. */
+    /**
+     * Stores a state, or deletes it if {@code state} is absent. Succeeds only if this store holds the fence and
+     * {@code revision} is the next one.
+     */
     protected abstract CompletableFuture<?> write(String persistenceId, long revision, SerializedValue state);
 
-    /** Stores that there is no state any more, whatever revision is stored. */
+    /** Deletes the state regardless of its stored revision. */
     protected abstract CompletableFuture<?> delete(String persistenceId);
 
-    /** A state as Pekko wants it. */
     protected final GetObjectResult<Object> toGetObjectResult(SerializedValue state, long revision) {
         return new GetObjectResult<>(Optional.ofNullable(state.deserialize(serialization)), revision);
     }
@@ -65,7 +69,7 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
         SerializedValue serialized;
         try {
             serialized = SerializedValue.serialize(serialization, state);
-        } catch (Exception unserializable) { // whatever a user's serializer throws rejects this write alone
+        } catch (Exception unserializable) { // Any exception from a user's serializer rejects only this write.
             metrics.countRejected();
             return CompletableFuture.failedFuture(unserializable);
         }
@@ -84,7 +88,6 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
         });
     }
 
-    /** The store as Java sees it. */
     private final class JavaStateStore implements DurableStateUpdateStore<Object> {
         @Override
         public CompletionStage<GetObjectResult<Object>> getObject(String persistenceId) {
@@ -108,7 +111,6 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
         }
     }
 
-    /** The store as Scala sees it. */
     private final class ScalaStateStore
             implements org.apache.pekko.persistence.state.scaladsl.DurableStateUpdateStore<Object> {
         @Override

@@ -16,10 +16,11 @@ import org.apache.pekko.actor.Terminated;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a journal holds for each persistence id, above all its fence, for as long as the actor lives that recovered it. Then it is forgotten:
- * whatever would still be written holds no fence and is refused, and the next recovery takes a new one. Thread safe.
+ * Holds a journal's per-id writer state, chiefly the fence, for as long as the actor that recovered the id is alive.
+ * When that actor stops, the state is dropped: a late write holds no fence and is rejected, and the next recovery
+ * acquires a new one. Thread safe.
  *
- * <p>Those who ask without being an actor, as tests do, are remembered until the journal ends.
+ * <p>State for callers that are not actors, such as tests, is kept until the journal stops.
  */
 public final class WriterRegistry<V> {
     private final Map<String, Registration<V>> writers = new ConcurrentHashMap<>();
@@ -33,9 +34,9 @@ public final class WriterRegistry<V> {
     private record WatchWriter(ActorRef actor, String persistenceId) implements NoSerializationVerificationNeeded {}
 
     /**
-     * For the journal whose context this is.
+     * Creates the registry, and a child actor of the journal that watches the writers.
      *
-     * @param stateFactory makes what is held for an id that nobody has recovered here
+     * @param stateFactory creates the state for an id that has no writer on this node
      */
     public WriterRegistry(ActorContext journal, JournalMetrics metrics, Function<String, V> stateFactory) {
         this.stateFactory = stateFactory;
@@ -44,7 +45,10 @@ public final class WriterRegistry<V> {
         this.deaths = journal.actorOf(Props.create(WriterWatcher.class, () -> new WriterWatcher(this)), "writers");
     }
 
-    /** An actor begins to write an id; what is held for one before it that still lives goes on. */
+    /**
+     * Registers an actor as the writer of an id, and returns the id's state. If a previous writer is still registered,
+     * the new one takes over its state.
+     */
     public V register(ActorRef actor, String persistenceId) {
         Registration<V> registration = writers.compute(persistenceId, (id, previous) -> {
             if (previous == null) {
@@ -58,7 +62,7 @@ public final class WriterRegistry<V> {
         return registration.state();
     }
 
-    /** What is held for an id; null if nobody writes it here. */
+    /** Returns the state of an id, or null if it has no writer on this node. */
     public @Nullable V get(String persistenceId) {
         Registration<V> registration = writers.get(persistenceId);
         return registration == null ? null : registration.state();
@@ -74,7 +78,7 @@ public final class WriterRegistry<V> {
         });
     }
 
-    /** Hears when writers have ended. */
+    /** Watches the writers and unregisters them when they terminate. */
     private static final class WriterWatcher extends AbstractActor {
         private final WriterRegistry<?> writers;
         private final Map<ActorRef, Set<String>> idsByActor = new HashMap<>();

@@ -1,4 +1,7 @@
-/** What the stores share: Pekko's calls, and what is written, as bytes. */
+/**
+ * Code that the SQLite and Cassandra plugins share: adapters to Pekko's plugin API, serialization, and the tracking of
+ * fences and lost writes.
+ */
 @NullMarked
 package dev.muster.persistence.plugin;
 

@@ -15,25 +15,26 @@ import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
- * Reads what entities have stored, beside their owners: it takes no fence, and leaves no trace of an id that it was asked for.
+ * Reads the stored data of entities without disturbing their owners. It acquires no fence and stores nothing for the
+ * ids that it looks up.
  *
- * <p>For one thread and one task. Calls block; they fail with {@link IllegalStateException} when the store does, or when {@link #TIME_LIMIT} has passed since
- * the reader was made.
+ * <p>An instance serves one task on one thread. Calls block, and throw {@link IllegalStateException} if the store fails
+ * or if {@link #TIME_LIMIT} has elapsed since the reader was created.
  */
 public abstract class StoreReader implements AutoCloseable {
-    /** For all calls together. */
+    /** The time limit for all calls on one reader together. */
     public static final Duration TIME_LIMIT = Duration.ofSeconds(8);
 
     private final long deadlineNanos = System.nanoTime() + TIME_LIMIT.toNanos();
 
-    /** The state of an entity that stores it as a whole. */
+    /** The durable state of an entity. */
     public record StoredState(long revision, Instant storedAt, Object value) {}
 
     /**
-     * Some events of a type, in the order of its log.
+     * One page of the events of an entity type, in event log order.
      *
-     * @param next where to go on
-     * @param hasMore whether the log had not been read to its end
+     * @param next the offset from which to read the next page
+     * @param hasMore whether the page stopped before the end of the log
      */
     public record EventPage(List<EntityEvent<Object>> events, EventOffset next, boolean hasMore) {}
 
@@ -45,44 +46,47 @@ public abstract class StoreReader implements AutoCloseable {
      */
     public record StateIdPage(List<String> ids, Optional<String> next) {}
 
-    /** For one task, which begins now. */
+    /** Creates a reader and starts its time limit. */
     protected StoreReader() {}
 
-    /** The present state; empty if there is none, or it was erased. */
+    /** Returns the current durable state, or empty if there is none or it was erased. */
     public abstract Optional<StoredState> readState(String persistenceId);
 
     /**
-     * Lists the persistence ids of the states of an entity type, in no particular order, possibly including erased ones. On Cassandra this pages
-     * through the states of all types.
+     * Lists the persistence ids of the states of an entity type, in no particular order, possibly including erased
+     * ones. On Cassandra this pages through the states of all types.
      *
      * @param after empty for the first page, then {@link StateIdPage#next}
      */
     public abstract StateIdPage listStateIds(String entityType, Optional<String> after);
 
-    /** The newest snapshot. */
+    /** Returns the newest snapshot, if there is one. */
     public abstract Optional<SelectedSnapshot> readNewestSnapshot(String persistenceId);
 
-    /** The highest sequence number that was ever given; 0 if none was. */
+    /** Returns the highest sequence number ever stored for an id, or 0 if there is none. */
     public abstract long readHighestSequenceNr(String persistenceId);
 
-    /** Feeds the events between two sequence numbers, both included, that are not deleted to a consumer, in order and on a thread of the store. */
+    /**
+     * Passes the undeleted events in an inclusive range of sequence numbers to a consumer, in order and on one of the
+     * store's threads.
+     */
     public abstract void replay(
             String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> consumer);
 
-    /** The place in the log behind which the events stand that were stored since about then. */
+    /** Returns the offset that precedes the events stored since approximately {@code time}. */
     public abstract EventOffset offsetAt(Instant time);
 
     /**
-     * The next events of a type, some hundred at most.
+     * Returns the next page of events of an entity type, at most a few hundred.
      *
-     * @throws IllegalArgumentException if the offset is none of this store
+     * @throws IllegalArgumentException if the offset does not belong to this store
      */
     public abstract EventPage readEvents(String entityType, EventOffset after);
 
     @Override
     public void close() {}
 
-    /** What the store answers in the time that is left. */
+    /** Waits for a result until the reader's deadline. */
     protected final <T> T await(CompletableFuture<T> future) {
         try {
             return future.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
@@ -100,7 +104,7 @@ public abstract class StoreReader implements AutoCloseable {
         }
     }
 
-    /** A consumer that ends a replay for which nobody waits any more. */
+    /** Wraps a consumer so that it aborts the replay once the reader's deadline has passed. */
     protected final Consumer<PersistentRepr> withDeadline(Consumer<PersistentRepr> consumer) {
         return event -> {
             if (System.nanoTime() - deadlineNanos >= 0) {

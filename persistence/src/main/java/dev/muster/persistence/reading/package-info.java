@@ -1,4 +1,7 @@
-/** Looks at what entities have stored without taking their fences, for operators. */
+/**
+ * Read-only access to the stored data of entities, for operators. It does not acquire fences, so active entities are
+ * not disturbed.
+ */
 @NullMarked
 package dev.muster.persistence.reading;
 

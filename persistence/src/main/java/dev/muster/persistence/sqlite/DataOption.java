@@ -5,25 +5,25 @@ import java.nio.file.Path;
 import java.util.Map;
 import picocli.CommandLine.Option;
 
-/** The option by which a command finds the journal. Not thread safe. */
+/** The {@code --data} command-line option, which locates the journal file. Not thread safe. */
 public final class DataOption {
     @Option(names = "--data")
     private String directory;
 
-    /** Until it is given, the folder is that of a node in this environment. */
+    /** Creates the option with the default directory that a node would use in this environment. */
     public DataOption(Map<String, String> environment) {
         this.directory = environment.getOrDefault("MUSTER_DATA", "muster-data");
     }
 
-    /** Where the journal would be. */
+    /** Returns the path of the journal file, which may not exist. */
     public Path journalPath() {
         return Path.of(directory, JournalFiles.NAME);
     }
 
     /**
-     * The same path.
+     * Returns {@code journal} if it exists.
      *
-     * @throws IllegalArgumentException if nothing is there
+     * @throws IllegalArgumentException if it does not
      */
     public static Path requireExists(Path journal) {
         if (Files.notExists(journal)) {

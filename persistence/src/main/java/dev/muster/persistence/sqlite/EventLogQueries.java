@@ -15,32 +15,35 @@ import java.util.regex.Pattern;
 import org.apache.pekko.serialization.Serialization;
 
 /**
- * The events of all entities in the order in which they were committed. A number is given to an event while its transaction holds the
- * write lock, which only one process has at a time; so whoever has read up to a number has seen every lower one there will ever be.
+ * The SQL queries of the event log, which reads the events of all entities in commit order. An event gets its ordinal
+ * while its transaction holds the write lock, which only one process has at a time. A reader that has reached an
+ * ordinal has therefore seen every lower one that will ever exist.
  */
 final class EventLogQueries {
-    /** How many events one read gives at most. */
     static final int MAX_PAGE_EVENTS = 500;
 
-    /** After how many bytes of events one read ends. */
+    /** A page ends once its payloads reach this size. */
     private static final int MAX_PAGE_BYTES = 8 << 20;
 
-    /** How many numbers one read looks at, so that it ends soon where hardly any event is of the type. */
+    /** How many ordinals one query scans, which bounds its duration when few events match. */
     private static final int MAX_SCANNED_ORDINALS = 20_000;
 
     /**
-     * Which events.
+     * Selects the events to read.
      *
-     * @param idPrefix what their persistence ids begin with; ends with {@code |}
+     * @param idPrefix the prefix of their persistence ids, ending with {@code |}
      */
     record EventFilter(String idPrefix, Slices slices, SliceStripe stripe) {}
 
-    /** Some events, and the number up to which there is none that is not among them. */
+    /** A page of events, which contains every matching event up to the ordinal {@code readTo}. */
     record LogPage(long readTo, List<EntityEvent<Object>> events) {}
 
     private EventLogQueries() {}
 
-    /** An event's number in one store, as an offset: {@code 4711@0123456789abcdef0123456789abcdef}. */
+    /**
+     * The parsed form of a SQLite offset, such as {@code 4711@0123456789abcdef0123456789abcdef}: an ordinal and the
+     * store's identity.
+     */
     record SqliteOffset(long ordinal, String identity) {
         private static final Pattern FORMAT = Pattern.compile("([0-9]{1,18})@([0-9a-f]{32})");
 
@@ -57,15 +60,15 @@ final class EventLogQueries {
         }
     }
 
-    /** The highest number that was ever given; 0 if none was. */
+    /** Returns the highest ordinal ever assigned, or 0 if there is none. */
     static long highestOrdinal(JournalConnection db) throws SQLException {
         return db.queryLong("SELECT ordinal FROM store");
     }
 
-    /** The next events after a number, in order. */
+    /** Returns the next page of matching events after an ordinal, in order. */
     static LogPage readPageAfter(JournalConnection db, Serialization serialization, EventFilter filter, long ordinal)
             throws SQLException {
-        // Read first: what is committed between the two statements belongs to the next page.
+        // Read the upper bound first, so that events committed between the two statements belong to the next page.
         long lastOrdinal = Math.min(highestOrdinal(db), ordinal + MAX_SCANNED_ORDINALS);
         String identity = db.storeIdentity();
         List<EntityEvent<Object>> events = new ArrayList<>();
@@ -105,7 +108,10 @@ final class EventLogQueries {
         return new LogPage(lastOrdinal, List.copyOf(events));
     }
 
-    /** Where an offset points to, if it is one of this store and the store has come so far. */
+    /**
+     * Returns the ordinal of an offset. Throws {@link IllegalArgumentException} if the offset belongs to another store
+     * or is ahead of this one.
+     */
     static long resolveOrdinal(JournalConnection db, EventOffset offset) throws SQLException {
         if (offset.equals(EventOffset.START)) {
             return 0;

@@ -16,9 +16,18 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.serialization.Serialization;
 
-/** The statements of the journal: events, and the fence that guards them. */
+/**
+ * The SQL operations of the journal on the {@code entity} and {@code event} tables: fencing, appending, replaying and
+ * deleting events.
+ *
+ * <p>Every event has an <em>ordinal</em>, its position in the file's global commit order. The events of one entity form
+ * a linked list, called its chain: the entity row points to the last event, and each event points to the previous one.
+ */
 final class EventTable {
-    /** The events of an entity, from its last one back to the first whose number is not above {@code ?2}, or to where events were deleted. */
+    /**
+     * Walks an entity's chain backward, from its last event to the first whose sequence number is at most {@code ?2},
+     * or to a tombstone.
+     */
     private static final String WITH_CHAIN = """
             WITH RECURSIVE chain (ordinal, previous, sequence_nr, is_kept) AS (
                 SELECT ordinal, previous, sequence_nr, payload IS NOT NULL FROM event
@@ -29,7 +38,10 @@ final class EventTable {
                 WHERE chain.sequence_nr > ?2 AND chain.is_kept)
             """;
 
-    /** An event and those of its entity before it, at most {@code ?2} in all, that are above the ordinal {@code ?3}. */
+    /**
+     * Walks a chain backward from the ordinal {@code ?1}, yielding at most {@code ?2} events and stopping above the
+     * ordinal {@code ?3}.
+     */
     private static final String WITH_OLDER = """
             WITH RECURSIVE older (ordinal, previous) AS (
                 SELECT ordinal, previous FROM event WHERE ordinal = ?1
@@ -39,10 +51,10 @@ final class EventTable {
                 LIMIT ?2)
             """;
 
-    /** How many events one transaction deletes, as all other writers wait for it. */
+    /** How many events one transaction deletes. The limit exists because the transaction blocks all other writers. */
     private static final int DELETE_BATCH_SIZE = 1000;
 
-    /** The fence as taken, and the highest sequence number ever stored, both read in one statement. */
+    /** A fence epoch together with the entity's highest sequence number at that time. */
     record EventFence(long epoch, long highestSequenceNr) {
         static final EventFence NONE = new EventFence(0, 0);
 
@@ -51,7 +63,7 @@ final class EventTable {
         }
     }
 
-    /** Which events to replay, and how many of them at most. */
+    /** The events to replay: an inclusive range of sequence numbers, and a limit on their count. */
     record ReplayRange(String persistenceId, long fromSequenceNr, long toSequenceNr, long maxEvents) {}
 
     /**
@@ -62,12 +74,12 @@ final class EventTable {
      */
     record DeletionPlan(long lastEntry, long lastEvent) {}
 
-    /** An entity's key, and where its last event stands. */
+    /** An entity's primary key, and the ordinal and sequence number of its last event. */
     private record ChainTail(long entity, long ordinal, long sequenceNr) {}
 
     private EventTable() {}
 
-    /** Stores a higher epoch than any before; writers that hold a lower one are refused from here on. */
+    /** Increments the entity's epoch, so that writers with a lower one are rejected from now on. */
     static EventFence acquireFence(JournalConnection db, String persistenceId) throws SQLException {
         try (ResultSet row = db.query("""
                 INSERT INTO entity (persistence_id, slice, epoch) VALUES (?, ?, 1)
@@ -78,7 +90,7 @@ final class EventTable {
         }
     }
 
-    /** Stores events of one entity, in order, for a writer that holds its fence. */
+    /** Appends events of one entity, after checking that the writer holds its fence. */
     static void insert(JournalConnection db, String persistenceId, EventFence heldFence, List<SerializedEvent> events)
             throws SQLException {
         ChainTail tail = checkFenceAndReadTail(db, persistenceId, heldFence);
@@ -95,15 +107,16 @@ final class EventTable {
                 tail.entity());
     }
 
-    /** Where the last event up to a sequence number stands; 0 if there is none any more. */
+    /** Returns the ordinal of the entity's last entry up to a sequence number, or 0 if no such entry remains. */
     static long findOrdinal(JournalConnection db, String persistenceId, long toSequenceNr) throws SQLException {
         return db.queryLong(
                 WITH_CHAIN + "SELECT ordinal FROM chain WHERE sequence_nr <= ?2", persistenceId, toSequenceNr);
     }
 
     /**
-     * Has an entity count on from a number, as if its last event had it, which is to be deleted with the same transaction: whoever has
-     * read that learns nothing of it. An entity without events stays as it is.
+     * Makes an entity continue from a higher sequence number by renumbering its last event. The same transaction must
+     * delete that event. Its ordinal stays, so a reader that has passed it sees no change. Does nothing for an entity
+     * without events.
      */
     static void advanceSequenceNr(JournalConnection db, String persistenceId, EventFence heldFence, long sequenceNr)
             throws SQLException {
@@ -131,8 +144,8 @@ final class EventTable {
     }
 
     /**
-     * Carries out one portion of a deletion. The first portion writes the tombstones, so all entries count as deleted
-     * from then on. Each tombstone points to the rows that remain to be removed.
+     * Carries out one batch of a deletion. The first batch writes the tombstones, so all entries count as deleted from
+     * then on. Each tombstone points to the rows that remain to be removed.
      *
      * @return whether the deletion is complete
      */
@@ -147,7 +160,10 @@ final class EventTable {
         return tombstoneAndRemoveBatch(db, plan.lastEvent(), 0);
     }
 
-    /** Turns a row into a tombstone and removes rows between it and {@code floorOrdinal}. Returns whether none are left. */
+    /**
+     * Turns a row into a tombstone and removes one batch of the rows between it and {@code floorOrdinal}. Returns
+     * whether none are left.
+     */
     private static boolean tombstoneAndRemoveBatch(JournalConnection db, long ordinal, long floorOrdinal)
             throws SQLException {
         long remainingOrdinal = db.queryLong(
@@ -168,9 +184,9 @@ final class EventTable {
     }
 
     /**
-     * Feeds the events between two sequence numbers, both included, to a consumer in order.
+     * Passes the events in a range to a consumer, in order.
      *
-     * @throws OutdatedSnapshotException if some of them are deleted because a snapshot has them
+     * @throws OutdatedSnapshotException if some of them were deleted in favor of a newer snapshot
      */
     static void replay(
             JournalConnection db, Serialization serialization, ReplayRange range, Consumer<PersistentRepr> consumer)
@@ -179,13 +195,13 @@ final class EventTable {
         replayRemaining(db, serialization, range, consumer);
     }
 
-    /** The same for those that are there, whatever is deleted. */
+    /** Passes the events in a range to a consumer, in order, silently skipping deleted ones. */
     static void replayRemaining(
             JournalConnection db, Serialization serialization, ReplayRange range, Consumer<PersistentRepr> consumer)
             throws SQLException {
         try (ResultSet rows = db.query(
-                // The limit keeps SQLite from leaving out the order of the inner query, which the outer one follows row
-                // by row.
+                // The LIMIT stops SQLite from optimizing away the inner query's ORDER BY, on which the outer query
+                // relies.
                 WITH_CHAIN + """
                 SELECT event.sequence_nr, writer_uuid, adapter_manifest, timestamp, serializer_id, serializer_manifest, payload,
                     metadata_serializer_id, metadata_manifest, metadata
@@ -201,7 +217,7 @@ final class EventTable {
         }
     }
 
-    /** Hardly any replay finds a snapshot that is newer than its own, so only then it looks for deleted events. */
+    /** Looks for deleted events only if a newer snapshot exists, which is rare. */
     private static void requireNewestSnapshot(JournalConnection db, ReplayRange range) throws SQLException {
         long snapshot = db.queryLong(
                 "SELECT max(sequence_nr) FROM snapshot WHERE persistence_id = ? AND sequence_nr >= ?",
@@ -220,8 +236,9 @@ final class EventTable {
     }
 
     /**
-     * Returns where an entity's events end. Fails if they end before a sequence number that the file has confirmed to the writer, or if
-     * the writer's epoch is not the stored one: another journal has taken a higher one, or the file was replaced by an older copy.
+     * Checks the writer's fence and returns the end of the entity's chain, creating the entity row if necessary. Fails
+     * if the chain ends before a sequence number that was confirmed to the writer. Also fails if the epochs differ,
+     * which means that another journal has acquired the fence or the file was replaced by an older copy.
      */
     private static ChainTail checkFenceAndReadTail(JournalConnection db, String persistenceId, EventFence heldFence)
             throws SQLException {

@@ -4,16 +4,16 @@ import java.sql.SQLException;
 import java.util.UUID;
 
 /**
- * Random texts that nodes leave in a file, so that others find them if they have the same one: a copy has only those that were left before
- * it was made. The table is made with the first of them, and earlier releases pass over it.
+ * Random tokens that nodes write into the journal file to verify that they share it. A copy of the file contains only
+ * the tokens written before it was made. The table is created with the first token, and earlier releases ignore it.
  */
 final class FileMarkers {
-    /** How many are kept. Each start of a node leaves one, which is looked for while that node joins. */
+    /** How many markers are retained. Each node start writes one, which is needed only while that node joins. */
     static final int MAX_MARKERS = 1000;
 
     private FileMarkers() {}
 
-    /** Leaves a new one, and takes away those that are old. */
+    /** Inserts a new marker, deletes the oldest ones beyond the limit, and returns the new one. */
     static String insertNew(JournalConnection db) throws SQLException {
         String marker = UUID.randomUUID().toString();
         db.execute("CREATE TABLE IF NOT EXISTS mark (number INTEGER PRIMARY KEY, text TEXT NOT NULL)");

@@ -17,20 +17,22 @@ import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteOpenMode;
 
-/** One connection with its prepared statements. For one thread at a time. */
+/**
+ * A connection to a journal file, with a cache of prepared statements and helpers for transactions. Not thread safe.
+ */
 public final class JournalConnection implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(JournalConnection.class);
     private static final int NATIVE_BUSY_TIMEOUT_MILLIS = 250;
-    /** Writers of several processes take turns by chance; who looks often is not left out for long. */
+    /** The write lock has no queue, so a process must poll often to get its turn. */
     private static final Duration LOCK_POLL_INTERVAL = Duration.ofNanos(500_000);
 
     private final SqliteSettings settings;
     private final SQLiteConnection connection;
     private final Map<String, PreparedStatement> prepared = new HashMap<>();
-    /** The last number given to an event, in a transaction that has given any; otherwise 0. */
+    /** The last ordinal assigned in the current transaction, or 0 if none was. */
     private long lastOrdinal;
 
-    /** Something to read or to write. */
+    /** A unit of work that reads or writes through a connection. */
     @FunctionalInterface
     interface SqlWork<T extends @Nullable Object> {
         T run(JournalConnection db) throws SQLException;
@@ -42,16 +44,17 @@ public final class JournalConnection implements AutoCloseable {
     }
 
     /**
-     * Opens the file, creating folder, file and schema if they are missing, and waits out a lock up to the busy timeout.
+     * Opens the file, creating its directory, the file and the schema if they are missing. Waits for a lock for up to
+     * the busy timeout.
      *
-     * @throws SQLException if that fails: one sentence that says why and what to do
+     * @throws SQLException if that fails; the message gives the cause and the remedy
      */
     public static JournalConnection open(SqliteSettings settings) throws SQLException {
         SqliteErrors.prepareFile(settings.file());
         return open(settings, new SQLiteConfig());
     }
 
-    /** As {@link #open(SqliteSettings)}, but creates no file. */
+    /** Like {@link #open(SqliteSettings)}, but never creates the file. */
     static JournalConnection openExisting(SqliteSettings settings) throws SQLException {
         SQLiteConfig config = new SQLiteConfig();
         config.resetOpenMode(SQLiteOpenMode.CREATE);
@@ -68,15 +71,18 @@ public final class JournalConnection implements AutoCloseable {
     }
 
     /**
-     * Begins a transaction that holds the write lock, waiting for it up to the busy timeout.
+     * Begins a transaction that holds the write lock, waiting for the lock for up to the busy timeout.
      *
-     * @throws SQLException if that fails: one sentence that says why and what to do
+     * @throws SQLException if that fails; the message gives the cause and the remedy
      */
     public void begin() throws SQLException {
         begin(System.nanoTime() + settings.busyTimeout().toNanos());
     }
 
-    /** As {@link #begin()}, waiting until an instant of {@link System#nanoTime}; tries once if that is over. */
+    /**
+     * Like {@link #begin()}, with a {@link System#nanoTime} deadline. Makes one attempt even if the deadline has
+     * passed.
+     */
     void begin(long deadlineNanos) throws SQLException {
         lastOrdinal = 0;
         try {
@@ -91,7 +97,7 @@ public final class JournalConnection implements AutoCloseable {
         }
     }
 
-    /** A number for an event, higher than any before; whoever begins a transaction has the file to himself. */
+    /** Assigns the next event ordinal. Counting in memory is safe, because the transaction holds the write lock. */
     long nextOrdinal() throws SQLException {
         if (lastOrdinal == 0) {
             lastOrdinal = queryLong("SELECT ordinal FROM store");
@@ -100,7 +106,7 @@ public final class JournalConnection implements AutoCloseable {
         return lastOrdinal;
     }
 
-    /** Ends a transaction, and makes sure that its numbers are not given again. */
+    /** Commits the transaction, together with the last assigned ordinal so that ordinals are never reused. */
     void commit() throws SQLException {
         if (lastOrdinal > 0) {
             update("UPDATE store SET ordinal = ?", lastOrdinal);
@@ -108,36 +114,37 @@ public final class JournalConnection implements AutoCloseable {
         execute("COMMIT");
     }
 
-    /** Runs a statement without result. */
     public void execute(String sql) throws SQLException {
         prepare(sql).execute();
     }
 
-    /** Runs several, in their order. */
     void executeAll(List<String> sqlStatements) throws SQLException {
         for (String sql : sqlStatements) {
             execute(sql);
         }
     }
 
-    /** Runs a statement that changes rows, and says how many. */
+    /** Executes a statement and returns the number of changed rows. */
     int update(String sql, @Nullable Object... values) throws SQLException {
         return bind(sql, values).executeUpdate();
     }
 
-    /** Runs a query; the caller closes its result before the next use of the same query. */
+    /**
+     * Executes a query. The caller must close the result before running the same query again, because the statement is
+     * cached.
+     */
     ResultSet query(String sql, @Nullable Object... values) throws SQLException {
         return bind(sql, values).executeQuery();
     }
 
-    /** Runs a query for one number; 0 if there is no row or it is null. */
+    /** Executes a query for a single number. Returns 0 if there is no row or the value is null. */
     long queryLong(String sql, @Nullable Object... values) throws SQLException {
         try (ResultSet row = query(sql, values)) {
             return row.next() ? row.getLong(1) : 0;
         }
     }
 
-    /** The identity that the file was given when it was created: tells one store from another, whatever its path. */
+    /** Returns the random identity that the file received when it was created, which is independent of its path. */
     public String storeIdentity() throws SQLException {
         try (ResultSet row = query("SELECT identity FROM store")) {
             row.next();
@@ -150,7 +157,7 @@ public final class JournalConnection implements AutoCloseable {
         connection.close();
     }
 
-    /** Closes a connection that is given up, and logs if that fails. */
+    /** Closes the connection, logging a failure instead of throwing it. */
     void closeQuietly() {
         try {
             close();
@@ -176,7 +183,7 @@ public final class JournalConnection implements AutoCloseable {
         return cached;
     }
 
-    /** Looks at whose file it is before changing anything in it. */
+    /** Verifies that the file is a compatible journal before changing anything in it. */
     private static JournalConnection connect(SqliteSettings settings, SQLiteConfig config) throws SQLException {
         SQLiteConnection connection = SqliteConnections.open(settings.file(), config);
         try {
@@ -197,12 +204,15 @@ public final class JournalConnection implements AutoCloseable {
             statement.execute("PRAGMA journal_mode = WAL");
             statement.execute("PRAGMA journal_size_limit = " + WalCheckpointer.MAX_WAL_BYTES);
             statement.execute("PRAGMA synchronous = " + settings.synchronous());
-            // What is deleted may be personal: it is overwritten, also in pages that are free.
+            // Deleted data may be personal, so SQLite must overwrite it, including on free pages.
             statement.execute("PRAGMA secure_delete = ON");
         }
     }
 
-    /** One attempt follows the deadline, so that a process which stood still meanwhile learns what became of the file. */
+    /**
+     * Retries while the database is locked. One last attempt follows the deadline, so that a process that was stalled
+     * past it does not fail on an outdated result.
+     */
     private static <T> T retryWhileBusy(long deadlineNanos, SqlAttempt<T> attempt) throws SQLException {
         while (true) {
             boolean isLastAttempt = System.nanoTime() - deadlineNanos >= 0;

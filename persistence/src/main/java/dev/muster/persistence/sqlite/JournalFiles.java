@@ -2,19 +2,19 @@ package dev.muster.persistence.sqlite;
 
 import java.nio.file.Path;
 
-/** Where a journal and its log are. Needs no driver. */
+/** The names and sizes of the files that make up a journal. Usable without the SQLite driver on the class path. */
 public final class JournalFiles {
-    /** Of the journal in the folder {@code muster.data}. */
+    /** The name of the journal file in the {@code muster.data} directory. */
     public static final String NAME = "journal.db";
 
     private JournalFiles() {}
 
-    /** The write-ahead log of a database. */
+    /** Returns the path of a database's write-ahead log. */
     public static Path walPathOf(Path file) {
         return Path.of(file + "-wal");
     }
 
-    /** What a journal takes with its log; 0 for what is not there. */
+    /** Returns the combined size of a journal and its write-ahead log. A missing file counts as 0. */
     public static long totalBytes(Path file) {
         return file.toFile().length() + walPathOf(file).toFile().length();
     }

@@ -6,9 +6,15 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Brings the events of versions 1 and 2, which knew no order between entities, into the log of version 3: one entity after the other. */
+/**
+ * Migrates the events of schema versions 1 and 2 to the globally ordered event table of version 3. The old versions had
+ * no order across entities, so ordinals are assigned entity by entity.
+ */
 final class LegacyEventMigration {
-    /** Deleted events had left their highest sequence number with the fence; now it is that of an event without a payload. */
+    /**
+     * The old schema kept the highest deleted sequence number in the fence table. It becomes a tombstone, which is an
+     * event row without a payload.
+     */
     private static final List<String> MIGRATION_STATEMENTS = List.of(
             """
             INSERT INTO event

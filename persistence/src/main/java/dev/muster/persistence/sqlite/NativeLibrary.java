@@ -8,8 +8,8 @@ import java.util.List;
 import org.sqlite.SQLiteJDBCLoader;
 
 /**
- * SQLite itself, which its driver unpacks into a temporary folder and loads from there. Containers often have none from which anything may be
- * loaded; then the folder of the journal has to do.
+ * Loads SQLite's native library, which the driver extracts into a temporary directory. Containers often have no
+ * temporary directory that permits execution, so the journal's directory is the fallback.
  */
 final class NativeLibrary {
     private static final String TMPDIR_PROPERTY = "org.sqlite.tmpdir";
@@ -20,12 +20,11 @@ final class NativeLibrary {
     private NativeLibrary() {}
 
     /**
-     * Loads it, unless it is.
+     * Loads the library unless it is already loaded.
      *
-     * @param journalDirectory the folder of the journal
-     * @throws SQLException if that cannot be done: one sentence that says why and what to do
+     * @throws SQLException if it cannot be loaded; the message gives the cause and the remedy
      */
-    @SuppressWarnings("CatchingUnchecked") // the driver declares nothing more exact
+    @SuppressWarnings("CatchingUnchecked") // The driver declares only Exception.
     static synchronized void load(Path journalDirectory) throws SQLException {
         if (isLoaded) {
             return;
@@ -43,7 +42,11 @@ final class NativeLibrary {
         }
     }
 
-    /** The driver takes its folder only from a JVM-wide property, so that is set only as a last resort, and only while loading. */
+    /**
+     * Points the driver to the journal's directory if the temporary directory is unusable, and returns whether it did.
+     * The driver reads the directory only from a JVM-wide property, so this is a last resort that applies only while
+     * loading.
+     */
     private static boolean redirectIfNeeded(Path journalDirectory) throws SQLException {
         if (System.getProperty(LIBRARY_PATH_PROPERTY) != null) {
             return false;

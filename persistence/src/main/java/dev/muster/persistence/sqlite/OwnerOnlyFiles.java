@@ -10,13 +10,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
 /**
- * Makes files and folders that other users of the machine cannot read, as there may be personal data in them. What is there already keeps the
- * permissions that somebody chose for it. SQLite gives the other parts of a journal those of its file.
+ * Creates files and directories that only their owner can access, because a journal may contain personal data. Existing
+ * ones keep their permissions. SQLite gives the {@code -wal} and {@code -shm} files the permissions of the database
+ * file.
  */
 final class OwnerOnlyFiles {
     private OwnerOnlyFiles() {}
 
-    /** Makes a folder, and those above it in the usual way; does nothing if it is there. */
+    /** Creates a private directory unless it exists. Missing parents are created with default permissions. */
     static void createDirectory(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             return;
@@ -34,7 +35,7 @@ final class OwnerOnlyFiles {
         }
     }
 
-    /** Makes an empty file; does nothing if it is there. */
+    /** Creates an empty private file unless it exists. */
     static void createFile(Path file) throws IOException {
         if (Files.exists(file)) {
             return;
@@ -42,11 +43,11 @@ final class OwnerOnlyFiles {
         try {
             Files.createFile(file, permissionAttributes(file, "rw-------"));
         } catch (FileAlreadyExistsException alreadyExists) {
-            // Another process does the same.
+            // Another process created the file concurrently.
         }
     }
 
-    /** Whether every user of the machine can read a file, as far as it and its folder tell. */
+    /** Returns whether the permissions of the file and its directory let every user read it. */
     static boolean isWorldReadable(Path file) throws IOException {
         Path directory = file.toAbsolutePath().getParent();
         return supportsPosixPermissions(file)
@@ -63,7 +64,7 @@ final class OwnerOnlyFiles {
         return new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(parsed)};
     }
 
-    /** Windows has others, which a file takes over from its folder. */
+    /** Windows has no POSIX permissions; there a file inherits the ACL of its directory. */
     private static boolean supportsPosixPermissions(Path path) {
         return path.getFileSystem().supportedFileAttributeViews().contains("posix");
     }

@@ -13,9 +13,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one file that a store serves. The first connection finds out which that is, or makes it; whatever stands at the path later, no other
- * is opened, and none is made in its place. That connection is kept: while it is open, no system gives the file's number to another
- * one, and no process deletes the log. Thread safe.
+ * Opens connections to the journal file, and detects when that file is moved, deleted or replaced. Thread safe.
+ *
+ * <p>The first connection opens or creates the file, and the file keys (inodes) of the database and its {@code -wal}
+ * and {@code -shm} files are recorded. After that, no other file at the path is opened and none is created in its
+ * place. The first connection stays open, so that the operating system cannot reuse the inode and no process deletes
+ * the write-ahead log.
  */
 final class PinnedFile implements AutoCloseable {
     private static final List<String> SUFFIXES = List.of("", "-wal", "-shm");
@@ -26,7 +29,7 @@ final class PinnedFile implements AutoCloseable {
 
     private @Nullable JournalConnection pinningConnection;
 
-    /** A file, and what the system knows it by, whatever its name is. */
+    /** One of the journal's files, and the file key that identifies it regardless of its name. */
     private record TrackedFile(Path path, Object key) {}
 
     PinnedFile(SqliteSettings settings) {
@@ -34,9 +37,10 @@ final class PinnedFile implements AutoCloseable {
     }
 
     /**
-     * A connection to the file; the first one creates it if it is missing.
+     * Opens a connection. The first call creates the file if it is missing.
      *
-     * @throws SQLException if that fails or the file is not in its place: one sentence that says why and what to do
+     * @throws SQLException if opening fails or the file was moved or replaced; the message gives the cause and the
+     *     remedy
      */
     synchronized JournalConnection open() throws SQLException {
         if (pinningConnection == null) {
@@ -57,9 +61,9 @@ final class PinnedFile implements AutoCloseable {
     }
 
     /**
-     * Asks the system what stands at the path, which takes some microseconds.
+     * Verifies that the paths still refer to the original files, which takes a few microseconds.
      *
-     * @throws SQLException if that is not the file: one sentence that says so and what to do
+     * @throws SQLException if a file was moved, deleted or replaced; the message gives the remedy
      */
     void requireInPlace() throws SQLException {
         for (TrackedFile tracked : trackedFiles) {
@@ -70,7 +74,7 @@ final class PinnedFile implements AutoCloseable {
         }
     }
 
-    /** What is wrong if the file is not in its place. */
+    /** Returns a fault if a file was moved, deleted or replaced. */
     Optional<StoreFault> fault() {
         try {
             requireInPlace();
@@ -114,7 +118,7 @@ final class PinnedFile implements AutoCloseable {
                                 + "all nodes, remove its -wal and -shm files, and start them on the new file.");
     }
 
-    /** Nothing if there is no file; where the system has no such keys, one file is as good as another. */
+    /** Returns null if the file does not exist. On a file system without file keys, all files get the same key. */
     private static @Nullable Object fileKeyOf(Path path) throws SQLException {
         try {
             Object key = Files.readAttributes(path, BasicFileAttributes.class).fileKey();

@@ -7,14 +7,14 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The journal's file while a node serves it. Two nodes find out whether they serve the same one, and not one a copy of the other, by what
- * one of them leaves in it and the other looks for. Thread safe.
+ * A running node's handle on its SQLite journal file. It lets two nodes verify that they use the same file and not
+ * copies of it: each node writes a random marker into the file, and the other looks for it. Thread safe.
  */
 public final class ServedFile implements AutoCloseable {
-    /** Up to where entities are counted, so that nobody waits for it. */
+    /** Caps the entity count so that the query stays fast. */
     private static final int MAX_COUNTED = 100_000;
 
-    /** Muster's own notes have a space before the bar, which no type of entities has. */
+    /** Excludes Muster's internal ids, which have a space before the bar. Entity type names cannot contain a space. */
     private static final String COUNT_ENTITIES =
             "SELECT count(*) FROM (SELECT persistence_id FROM (SELECT persistence_id FROM entity"
                     + " UNION ALL SELECT persistence_id FROM state) WHERE persistence_id NOT GLOB 'muster *' LIMIT ?)";
@@ -28,10 +28,12 @@ public final class ServedFile implements AutoCloseable {
     }
 
     /**
-     * Opens the file, creating it if missing, and leaves a mark in it. Waits for a lock up to the busy timeout.
+     * Opens the file, creating it if it is missing, and writes a new marker into it. Waits for the write lock for up to
+     * {@code muster.persistence.sqlite.busy-timeout} (3 s by default). The caller must close the result.
      *
-     * @param config a whole configuration, that of an actor system
-     * @throws IllegalStateException if the file cannot serve as journal: one sentence that says why and what to do
+     * @param config the root configuration of an actor system
+     * @throws IllegalArgumentException if a setting is out of range
+     * @throws IllegalStateException if the file cannot be used as a journal; the message gives the cause and the remedy
      */
     public static ServedFile open(Config config) {
         SqliteStore store = SqliteStore.open(SqliteSettings.from(config));
@@ -44,17 +46,28 @@ public final class ServedFile implements AutoCloseable {
         }
     }
 
-    /** The random text that was left in the file when it was opened. A copy has it only if it was made later. */
+    /**
+     * Returns the random marker that {@link #open} wrote. A copy of the file contains it only if the copy was made
+     * afterward.
+     */
     public String mark() {
         return mark;
     }
 
-    /** Whether the file has the mark of another node; fails if it cannot be read now, or is not in its place. */
+    /**
+     * Checks whether the file contains another node's marker. The stage completes on one of the store's reader threads,
+     * and fails if the file is unreadable or was moved or replaced.
+     *
+     * @param marker the other node's {@link #mark}
+     */
     public CompletionStage<Boolean> hasMark(String marker) {
         return store.hasMarker(marker);
     }
 
-    /** What is in the file, for people: "new", or how many entities have something stored. */
+    /**
+     * Summarizes the file's contents for operators: {@code "new"}, or the number of entities with stored data, counted
+     * up to 100,000. The stage completes on one of the store's reader threads.
+     */
     public CompletionStage<String> contents() {
         return store.read(db -> db.queryLong(COUNT_ENTITIES, MAX_COUNTED + 1))
                 .thenApply(ServedFile::describeEntityCount);
@@ -69,12 +82,15 @@ public final class ServedFile implements AutoCloseable {
                 : entities + (entities == 1 ? " entity" : " entities");
     }
 
-    /** Why the file takes no writes, if so. Looks at what stands in its place, and waits for nothing. */
+    /**
+     * Returns the fault that prevents writes, if any. Also checks that the file was not moved or replaced. Does not
+     * wait for a lock.
+     */
     public Optional<StoreFault> fault() {
         return store.fault();
     }
 
-    /** Closes the file, unless others in this process still use it. */
+    /** Releases this handle. The file is closed when its last user in this JVM releases it. */
     @Override
     public void close() {
         store.close();

@@ -8,29 +8,29 @@ import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConnection;
 
 /**
- * Opens connections by SQLite's driver itself: {@code DriverManager} knows only the drivers of the class loader that came first, which in a web
- * container or a test need not be ours.
+ * Opens JDBC connections directly through the SQLite driver. {@code DriverManager} registers only the drivers of the
+ * first class loader that used it, which in a web container or a test may not be Muster's.
  */
 public final class SqliteConnections {
     private SqliteConnections() {}
 
-    /** A connection to a file, which is made if it is missing unless the configuration says otherwise. */
+    /** Opens a connection, creating the file if it is missing unless {@code config} forbids that. */
     public static SQLiteConnection open(Path file, SQLiteConfig config) throws SQLException {
         return open(file, file.toString(), config);
     }
 
     /**
-     * A connection to a file that SQLite shall know by another name.
+     * Opens a connection to {@code file}, passing a different name for it to SQLite.
      *
-     * @param pathOrUri a path or a URI
+     * @param pathOrUri the name to pass, which may be a URI with parameters
      */
     public static SQLiteConnection open(Path file, String pathOrUri, SQLiteConfig config) throws SQLException {
         Path absolute = file.toAbsolutePath();
         Path directory = absolute.getParent();
         NativeLibrary.load(directory == null ? absolute : directory);
         Properties properties = config.toProperties();
-        // The driver would ask for them with a new statement after each insertion. Earlier drivers know no method for
-        // it.
+        // Otherwise the driver runs an extra statement after each insert. Older drivers have no setter for this
+        // property.
         properties.setProperty("jdbc.get_generated_keys", "false");
         return JDBC.createConnection(JDBC.PREFIX + pathOrUri, properties);
     }

@@ -9,7 +9,10 @@ import java.sql.SQLException;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
-/** What SQLite's error codes mean to an operator. */
+/**
+ * Classifies SQLite errors and turns them into messages for operators. Also checks the journal's path, because SQLite's
+ * own errors for a bad path are vague.
+ */
 final class SqliteErrors {
     private static final int PRIMARY_CODE_MASK = 0xff;
 
@@ -20,7 +23,10 @@ final class SqliteErrors {
                 || primaryCodeOf(failure) == SQLiteErrorCode.SQLITE_LOCKED.code;
     }
 
-    /** Whether it lies in the work itself, as two events with one number do, so that other work of the same transaction may go on. */
+    /**
+     * Returns whether the error is a constraint violation. It affects only one task, so the other tasks in the
+     * transaction can continue.
+     */
     static boolean isConstraintViolation(SQLException failure) {
         return primaryCodeOf(failure) == SQLiteErrorCode.SQLITE_CONSTRAINT.code;
     }
@@ -34,7 +40,7 @@ final class SqliteErrors {
         };
     }
 
-    /** The same failure with a sentence that names the file, the likely cause and what to do. */
+    /** Wraps a SQLite error in an exception whose message names the file, the likely cause and the remedy. */
     static SQLException withExplanation(Path file, SQLException failure) {
         if (!(failure instanceof SQLiteException)) {
             return failure;
@@ -44,7 +50,10 @@ final class SqliteErrors {
         return new SQLException(message, failure.getSQLState(), failure.getErrorCode(), failure);
     }
 
-    /** Creates folder and file, and refuses what SQLite would only call "unable to open". */
+    /**
+     * Creates the directory and the file if they are missing. Gives specific errors where SQLite would report only
+     * "unable to open".
+     */
     static void prepareFile(Path file) throws SQLException {
         Path directory = file.getParent();
         if (directory == null || Files.isDirectory(file)) {
@@ -75,7 +84,10 @@ final class SqliteErrors {
         }
     }
 
-    /** SQLite would delete a log whose file is gone or emptied, and with it all that was not yet copied into the file. */
+    /**
+     * SQLite would delete a write-ahead log whose database is missing or empty, and with it every write that was not
+     * yet checkpointed.
+     */
     private static void requireNoOrphanedWal(Path file) throws SQLException {
         Path walFile = JournalFiles.walPathOf(file);
         if (sizeOf(walFile) > 0 && sizeOf(file) == 0) {
@@ -85,7 +97,10 @@ final class SqliteErrors {
         }
     }
 
-    /** Another process may delete its log at any moment, as the last one that closes it does. */
+    /**
+     * Returns 0 for a missing file, because the last process to close the database deletes the write-ahead log at any
+     * moment.
+     */
     private static long sizeOf(Path file) throws SQLException {
         try {
             return Files.size(file);

@@ -21,7 +21,10 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.stream.javadsl.Source;
 
-/** The log of the SQLite journal: reads page after page, and looks for more ten times a second when there is none. */
+/**
+ * The event log of the SQLite journal. Obtain it with {@link EventLog#of}. It reads events page by page in commit
+ * order, and polls every 100 ms once it has caught up.
+ */
 public final class SqliteEventLog implements EventLog {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
@@ -29,7 +32,10 @@ public final class SqliteEventLog implements EventLog {
     private final SqliteStore store;
     private final WalSync walSync;
 
-    /** Opens the file that the actor system's configuration names, until the system ends. For {@link EventLog#of}. */
+    /**
+     * Opens the file set in {@code muster.persistence.sqlite.file}, and keeps it open until the actor system
+     * terminates. {@link EventLog#of} calls this constructor by reflection.
+     */
     public SqliteEventLog(ExtendedActorSystem system) {
         this(
                 system,

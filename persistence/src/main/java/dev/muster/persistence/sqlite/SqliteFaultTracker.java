@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a file takes writes, by what came of the last one. Thread safe. */
+/** Tracks the current fault of a journal file, based on the outcome of the latest operation. Thread safe. */
 final class SqliteFaultTracker {
     private @Nullable StoreFault fault;
 
@@ -15,7 +15,10 @@ final class SqliteFaultTracker {
         return Optional.ofNullable(fault);
     }
 
-    /** A transaction was committed, which mends nothing that is damaged elsewhere in the file. Whether that is news. */
+    /**
+     * Records a successful commit, and returns whether that cleared a fault. It never clears {@code DAMAGED}, because
+     * the damage may be elsewhere in the file.
+     */
     synchronized boolean recordSuccess() {
         boolean isCleared = hasTransientFault();
         if (isCleared) {
@@ -24,7 +27,7 @@ final class SqliteFaultTracker {
         return isCleared;
     }
 
-    /** Something failed for a reason that lies in the file or its disk. Whether that is news. */
+    /** Records a failure of the file or its disk, and returns whether the kind of fault has changed. */
     synchronized boolean recordFailure(SQLException cause) {
         StoreFault previous = fault;
         if (previous == null || previous.kind() != Kind.DAMAGED) {
@@ -34,7 +37,6 @@ final class SqliteFaultTracker {
                 || previous.kind() != Objects.requireNonNull(fault).kind();
     }
 
-    /** Whether there is a fault that may end by itself. */
     synchronized boolean hasTransientFault() {
         return fault != null && fault.kind() != Kind.DAMAGED;
     }

@@ -9,26 +9,32 @@ import java.time.Duration;
 import org.apache.pekko.actor.ActorSystem;
 import org.slf4j.Logger;
 
-/** The journal's file as a node looks at it before it starts. */
+/** Startup checks and cluster record access for the SQLite store. A node calls these methods while it starts. */
 public final class SqliteFile {
     private static final Logger LOG = OneLineLogger.of(SqliteFile.class);
     private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(3);
 
     private SqliteFile() {}
 
-    /** Creates the folder of a journal if it is missing, so that no other user of the machine sees what is in it. */
+    /**
+     * Creates a journal's directory if it is missing, accessible only to its owner on POSIX systems. An existing
+     * directory keeps its permissions.
+     *
+     * @throws IOException if the directory cannot be created
+     */
     public static void createFolder(Path directory) throws IOException {
         OwnerOnlyFiles.createDirectory(directory);
     }
 
     /**
-     * Opens the file for writing, creating it if missing, and closes it again. Waits up to 3 s for a lock. Reads the
-     * schema, not every page: damage deep inside a file shows when it is read. Forgets the clusters that ran on the file if
-     * no process has it open.
+     * Verifies that the file is usable by opening it for writing and closing it again. Creates the file if it is
+     * missing, and waits up to 3 s for the write lock. It reads only the schema, so damage elsewhere in the file
+     * surfaces when that data is read. If no process has the file open, this also deletes the records of the clusters
+     * that ran on it.
      *
-     * @return the identity of the store: 32 hexadecimal digits, chosen at random when the file was created. Two nodes
-     *     share a store exactly if they find the same one
-     * @throws IllegalStateException if the file cannot serve as journal: one sentence that says why and what to do
+     * @return the identity of the store: 32 hexadecimal digits, chosen at random when the file was created. Nodes that
+     *     share the file get the same identity, but so do copies of the file; see {@link ServedFile}
+     * @throws IllegalStateException if the file cannot be used as a journal; the message gives the cause and the remedy
      */
     public static String check(Path file) {
         try {
@@ -53,7 +59,10 @@ public final class SqliteFile {
         }
     }
 
-    /** What keeps the record of the cluster {@code clusterName} in the file that {@code system} uses; lasts as long as that. */
+    /**
+     * Returns a {@link Witness} that stores the membership record of the cluster {@code clusterName} in the journal
+     * file of {@code system}. It is closed when {@code system} terminates.
+     */
     public static Witness witness(ActorSystem system, String clusterName) {
         SqliteWitness witness =
                 new SqliteWitness(SqliteSettings.from(system.settings().config()), clusterName);

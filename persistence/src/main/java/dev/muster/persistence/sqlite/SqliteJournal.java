@@ -22,11 +22,14 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.Future;
 
 /**
- * The journal plugin. Recovery takes the fence of the persistence id; each write is checked against it in the
- * transaction that stores it. What one actor hands over at once is stored as a whole or not at all, save for events that
- * cannot be serialized, which are rejected alone. Tags are dropped: there are no queries by tag.
+ * The Pekko journal plugin for SQLite. Select it with {@code pekko.persistence.journal.plugin =
+ * "muster.persistence.sqlite.journal"}.
  *
- * <p>Whoever has events deleted up to a number that is still to come has their id count on from there.
+ * <p>Recovery acquires the fence of the persistence id, and each write checks that fence in the transaction that stores
+ * it. The events that an actor submits together are stored atomically, except that a write whose events cannot be
+ * serialized is rejected individually. Tags are dropped, because queries by tag are not supported.
+ *
+ * <p>Deleting events up to a sequence number above the highest stored one makes the id continue from that number.
  */
 public final class SqliteJournal extends AsyncWriteJournal {
     private final Serialization serialization =
@@ -34,11 +37,13 @@ public final class SqliteJournal extends AsyncWriteJournal {
     private final JournalMetrics metrics = JournalMetrics.of(context().system());
     private final SqliteStore store = SqliteStore.open(context().system());
     private final LostWriteRegistry lostWrites = LostWriteRegistry.of(context().system());
-    /** For each id, the epoch that this journal took and the highest sequence number that the file has confirmed. */
+    /**
+     * For each id, the epoch that this journal acquired and the highest sequence number that the file has confirmed.
+     */
     private final WriterRegistry<AtomicReference<EventFence>> fences =
             new WriterRegistry<>(context(), metrics, id -> new AtomicReference<>(EventFence.NONE));
 
-    /** Opens the file that the actor system's configuration names. For Pekko, which calls it by reflection. */
+    /** Opens the file set in {@code muster.persistence.sqlite.file}. Pekko calls this constructor by reflection. */
     public SqliteJournal() {}
 
     @Override
@@ -53,7 +58,7 @@ public final class SqliteJournal extends AsyncWriteJournal {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
+    @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public Future<@Nullable Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
         EventFence held = heldFenceOf(persistenceId).get();
         CompletableFuture<Boolean> deletion = store.read(db -> EventTable.planDeletion(db, persistenceId, toSequenceNr))
@@ -63,7 +68,7 @@ public final class SqliteJournal extends AsyncWriteJournal {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
+    @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public Future<@Nullable Void> doAsyncReplayMessages(
             String persistenceId, long fromSequenceNr, long toSequenceNr, long max, Consumer<PersistentRepr> callback) {
         EventTable.ReplayRange range = new EventTable.ReplayRange(persistenceId, fromSequenceNr, toSequenceNr, max);
@@ -101,7 +106,10 @@ public final class SqliteJournal extends AsyncWriteJournal {
         return SerializedWrites.recordMetrics(metrics, lostWrites.reportLossOnFailure(write), events.size());
     }
 
-    /** Deletes an event and all before it, in portions between which others can write. */
+    /**
+     * Deletes an event and all earlier ones. Each batch has its own transaction, so that other writers can run in
+     * between.
+     */
     private CompletableFuture<Boolean> deleteInBatches(
             String persistenceId, EventFence held, long toSequenceNr, EventTable.DeletionPlan plan) {
         return store.write(db -> {

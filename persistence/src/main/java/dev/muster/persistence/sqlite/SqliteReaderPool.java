@@ -14,7 +14,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** A few threads that read one file, each read on a connection of its own. In WAL mode they do not wait for writers. */
+/**
+ * A small thread pool that runs read-only queries on one file, each on its own pooled connection. In WAL mode, reads do
+ * not wait for writers.
+ */
 final class SqliteReaderPool implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(SqliteReaderPool.class);
     private static final int MAX_QUEUED_READS = 100_000;
@@ -25,7 +28,9 @@ final class SqliteReaderPool implements AutoCloseable {
     private final SqliteFaultTracker faultTracker;
     private final ThreadPoolExecutor threads;
     private final Deque<JournalConnection> idleConnections = new ArrayDeque<>();
-    /** Guarded by {@link #idleConnections}. A read that outlives the wait of {@link #close} closes its own connection. */
+    /**
+     * Guarded by {@link #idleConnections}. A read that outlives the wait of {@link #close} closes its own connection.
+     */
     private boolean isClosed;
 
     SqliteReaderPool(SqliteSettings settings, PinnedFile file, SqliteFaultTracker faultTracker) {
@@ -47,7 +52,7 @@ final class SqliteReaderPool implements AutoCloseable {
         threads.allowCoreThreadTimeOut(true);
     }
 
-    /** Reads on one of the threads; the future fails at once if too many reads wait or the readers are closed. */
+    /** Runs a read on a pool thread. The future fails immediately if the queue is full or the pool is closed. */
     <T extends @Nullable Object> CompletableFuture<T> submit(JournalConnection.SqlWork<T> read) {
         CompletableFuture<T> future = new CompletableFuture<>();
         try {
@@ -59,7 +64,7 @@ final class SqliteReaderPool implements AutoCloseable {
         return future;
     }
 
-    /** Lets the reads that were submitted finish, for at most 10 s, refuses later ones, and closes the connections. */
+    /** Rejects further reads, waits up to 10 s for the submitted ones, and closes the connections. */
     @Override
     public void close() {
         threads.shutdown();
@@ -86,7 +91,7 @@ final class SqliteReaderPool implements AutoCloseable {
             T result = read.run(db);
             releaseConnection(db);
             future.complete(result);
-        } catch (Throwable failed) { // Pekko's serialization throws checked exceptions that it does not declare
+        } catch (Throwable failed) { // Pekko's serialization throws checked exceptions that it does not declare.
             if (db != null) {
                 db.closeQuietly();
             }
@@ -94,7 +99,10 @@ final class SqliteReaderPool implements AutoCloseable {
         }
     }
 
-    /** Damage shows when it is read, and stays; all else the next write will find out. */
+    /**
+     * Only corruption is recorded as a fault here, because it is permanent and may show only on reads. The next write
+     * detects any other fault.
+     */
     private SQLException explainAndRecordDamage(SQLException failed) {
         SQLException explained = SqliteErrors.withExplanation(settings.file(), failed);
         if (SqliteErrors.faultKindOf(explained) == StoreFault.Kind.DAMAGED && faultTracker.recordFailure(explained)) {

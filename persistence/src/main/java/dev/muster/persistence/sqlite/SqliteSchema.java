@@ -4,15 +4,15 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 
-/** The tables, and the version of them that the file carries in {@code user_version}. */
+/** Creates and migrates the tables of a journal file. The file's {@code user_version} holds the schema version. */
 final class SqliteSchema {
-    /** The version this code reads and writes. */
+    /** The schema version that this release reads and writes. */
     static final int VERSION = 3;
 
-    /** "Must" in ASCII: tells our files from other SQLite databases. */
+    /** "Must" in ASCII. It distinguishes Muster's journals from other SQLite databases. */
     private static final int APPLICATION_ID = 0x4d757374;
 
-    /** Those of version 1 that are still so. */
+    /** The tables of version 1 that are still in use. */
     private static final List<String> V1_TABLES = List.of("""
             CREATE TABLE store (
                 identity TEXT NOT NULL)""", """
@@ -28,7 +28,7 @@ final class SqliteSchema {
                 metadata BLOB,
                 PRIMARY KEY (persistence_id, sequence_nr))""");
 
-    /** Since version 2. */
+    /** Added in version 2. */
     private static final String V2_STATE_TABLE = """
             CREATE TABLE state (
                 persistence_id TEXT NOT NULL PRIMARY KEY,
@@ -40,9 +40,10 @@ final class SqliteSchema {
                 payload BLOB)""";
 
     /**
-     * Since version 3. Events stand in the order in which they were committed, by a number that is never given twice, so that a reader can
-     * go on where it was. Each knows the one before it of the same entity, and the entity knows its last; an index over all events would
-     * cost a page for each write. An event without a payload says that those of its entity up to it were deleted.
+     * Added in version 3. Events are keyed by an ordinal that reflects commit order and is never reused, so that a
+     * reader can resume from an offset. Each event points to the previous one of its entity, and the entity points to
+     * its last event, because an index over all events would cost an extra page per write. An event without a payload
+     * is a tombstone: it and all earlier events of its entity are deleted.
      */
     private static final List<String> V3_EVENT_TABLES =
             List.of("ALTER TABLE store ADD COLUMN ordinal INTEGER NOT NULL DEFAULT 0", """
@@ -68,7 +69,7 @@ final class SqliteSchema {
                 metadata_manifest TEXT,
                 metadata BLOB)""");
 
-    /** One statement, so one moment: another process may be creating the tables between two. */
+    /** A single statement gives a consistent view while another process may be creating the tables. */
     private static final String SELECT_HEADER = """
             SELECT (SELECT user_version FROM pragma_user_version),
                 (SELECT application_id FROM pragma_application_id),
@@ -76,14 +77,14 @@ final class SqliteSchema {
 
     private SqliteSchema() {}
 
-    /** Refuses a file of another application or of a newer version. */
+    /** Rejects a file that belongs to another application or has a newer schema version. */
     static void requireCompatible(JournalConnection db) throws SQLException {
         readVersion(db);
     }
 
     /**
-     * Creates the tables in an empty file, and those that are missing in a file of an older version, which releases that know
-     * only that version cannot open from then on; refuses a file of another application or of a newer version.
+     * Creates the tables in an empty file, or migrates a file with an older schema, which older releases can then no
+     * longer open. Rejects a file that belongs to another application or has a newer schema version.
      */
     static void createOrMigrate(JournalConnection db) throws SQLException {
         if (readVersion(db) == VERSION) {
@@ -99,7 +100,7 @@ final class SqliteSchema {
         }
     }
 
-    /** After some failures, such as a full disk, SQLite has done so itself. */
+    /** The rollback may fail, because SQLite rolls back by itself after some errors, such as a full disk. */
     private static void rollBack(JournalConnection db, SQLException cause) {
         try {
             db.execute("ROLLBACK");
@@ -108,7 +109,7 @@ final class SqliteSchema {
         }
     }
 
-    /** The version that the file has; 0 if it is empty. */
+    /** Returns the file's schema version, or 0 if it is empty. Throws if the file is not compatible. */
     private static int readVersion(JournalConnection db) throws SQLException {
         try (ResultSet header = db.query(SELECT_HEADER)) {
             header.next();

@@ -6,33 +6,46 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * Settings of the SQLite store, one set per file and JVM. {@code reference.conf} holds the defaults under
- * {@code muster.persistence.sqlite}.
+ * The settings of the SQLite store, read from {@code muster.persistence.sqlite}. All users of one file in a JVM must
+ * have equal settings.
  *
- * @param file path of the database file, absolute and normalized here; created with its folder if missing
- * @param synchronous what an acknowledged write survives. Default {@code NORMAL}
- * @param queueWrites how many writes may wait for the writer thread; the next one fails. 1 to 1 000 000, default 8192
- * @param batchWrites how many waiting writes go into one transaction. 1 to 100 000, default 512
- * @param busyTimeout how long a write waits in all for another process that holds the write lock; then it fails. 10 ms to 60 s,
- *     default 3 s, which is less than callers wait
- * @param readers how many replays and snapshot loads run at the same time. 1 to 64, default 2
+ * @param file the path of the database file, which must be on a local disk. It is made absolute and normalized. The
+ *     file and its directory are created if they are missing. Key {@code file}, no default
+ * @param synchronous the durability of acknowledged writes. Key {@code synchronous}, default {@code NORMAL}
+ * @param queueWrites how many writes may be queued for the writer thread before further ones fail. Key
+ *     {@code queue-writes}, 1 to 1,000,000, default 8192
+ * @param batchWrites the maximum number of queued writes per transaction. Key {@code batch-writes}, 1 to 100,000,
+ *     default 512
+ * @param busyTimeout how long a write waits in total for another process to release the write lock before it fails.
+ *     Keep it below the callers' timeout. Key {@code busy-timeout}, 10 ms to 60 s, default 3 s
+ * @param readers how many replays and snapshot loads run concurrently. Key {@code readers}, 1 to 64, default 2
  */
 public record SqliteSettings(
         Path file, Synchronous synchronous, int queueWrites, int batchWrites, Duration busyTimeout, int readers) {
 
     private static final String ROOT = "muster.persistence.sqlite";
 
-    /** What an acknowledged write survives. */
+    /** The durability of acknowledged writes, which corresponds to SQLite's {@code PRAGMA synchronous}. */
     public enum Synchronous {
-        /** The death of the process. The loss of power can damage the whole file: for what may be lost, such as tests. */
+        /**
+         * Writes survive a process crash, but a power failure can corrupt the whole file. Use it only for disposable
+         * data, such as in tests.
+         */
         OFF,
-        /** The death of the process. After a loss of power the file is sound, but the last writes may be missing. */
+        /**
+         * Writes survive a process crash. After a power failure the file is intact, but the latest writes may be
+         * missing.
+         */
         NORMAL,
-        /** The loss of power too, at the price of one fsync per commit. */
+        /** Writes also survive a power failure, at the cost of one fsync per commit. */
         FULL
     }
 
-    /** Checks every range. */
+    /**
+     * Normalizes the path and validates the settings.
+     *
+     * @throws IllegalArgumentException if a value is out of range; the message names its key
+     */
     public SqliteSettings {
         file = file.toAbsolutePath().normalize();
         requireRange("queue-writes", queueWrites, 1_000_000);
@@ -44,15 +57,15 @@ public record SqliteSettings(
         }
     }
 
-    /** The settings with the defaults for everything but the file. */
+    /** Returns the default settings for {@code file}. */
     public static SqliteSettings of(Path file) {
         return new SqliteSettings(file, Synchronous.NORMAL, 8192, 512, Duration.ofSeconds(3), 2);
     }
 
     /**
-     * The settings in a whole configuration, that of an actor system.
+     * Reads the settings from the root configuration of an actor system.
      *
-     * @throws IllegalArgumentException if a value is missing or out of range; the message names its key
+     * @throws IllegalArgumentException if the file is not set or a value is out of range; the message names its key
      */
     public static SqliteSettings from(Config config) {
         Config sqlite = config.getConfig(ROOT);
@@ -69,17 +82,17 @@ public record SqliteSettings(
                 sqlite.getInt("readers"));
     }
 
-    /** The same with another {@code busyTimeout}. */
+    /** Returns a copy with the given {@link #busyTimeout}, which must be 10 ms to 60 s. */
     public SqliteSettings withBusyTimeout(Duration timeout) {
         return new SqliteSettings(file, synchronous, queueWrites, batchWrites, timeout, readers);
     }
 
-    /** The same with another {@code queueWrites}. */
+    /** Returns a copy with the given {@link #queueWrites}, which must be 1 to 1,000,000. */
     public SqliteSettings withQueueWrites(int writes) {
         return new SqliteSettings(file, synchronous, writes, batchWrites, busyTimeout, readers);
     }
 
-    /** The same with another {@code synchronous}. */
+    /** Returns a copy with the given {@link #synchronous} mode. */
     public SqliteSettings withSynchronous(Synchronous value) {
         return new SqliteSettings(file, value, queueWrites, batchWrites, busyTimeout, readers);
     }

@@ -16,8 +16,11 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.Future;
 
 /**
- * The snapshot store plugin, in the journal's file. Snapshots need no fence: one is taken of acknowledged events alone,
- * so that even a stale owner saves a state that was true at its sequence number.
+ * The Pekko snapshot store plugin for SQLite, which uses the journal's file. Select it with
+ * {@code pekko.persistence.snapshot-store.plugin = "muster.persistence.sqlite.snapshot"}.
+ *
+ * <p>Snapshots need no fence. A snapshot covers only acknowledged events, so even a stale owner saves a state that was
+ * correct at its sequence number.
  */
 public final class SqliteSnapshotStore extends SnapshotStore {
     private static final String MATCHES_CRITERIA =
@@ -27,7 +30,7 @@ public final class SqliteSnapshotStore extends SnapshotStore {
             SerializationExtension.get(context().system());
     private final SqliteStore store = SqliteStore.open(context().system());
 
-    /** Opens the file that the actor system's configuration names. For Pekko, which calls it by reflection. */
+    /** Opens the file set in {@code muster.persistence.sqlite.file}. Pekko calls this constructor by reflection. */
     public SqliteSnapshotStore() {}
 
     @Override
@@ -42,7 +45,7 @@ public final class SqliteSnapshotStore extends SnapshotStore {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
+    @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public Future<@Nullable Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
         SerializedValue payload = SerializedValue.serialize(serialization, snapshot);
         SerializedValue userMetadata = SerializedValue.serializeMetadata(serialization, metadata.metadata());
@@ -60,7 +63,7 @@ public final class SqliteSnapshotStore extends SnapshotStore {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
+    @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public Future<@Nullable Void> doDeleteAsync(SnapshotMetadata metadata) {
         return write(db -> db.update(
                 "DELETE FROM snapshot WHERE persistence_id = ?1 AND sequence_nr = ?2 AND (?3 = 0 OR timestamp = ?3)",
@@ -70,7 +73,7 @@ public final class SqliteSnapshotStore extends SnapshotStore {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // the only value of Void is null, and Pekko's own signature does not say so
+    @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public Future<@Nullable Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
         return write(db ->
                 db.update("DELETE FROM snapshot WHERE " + MATCHES_CRITERIA, criteriaValues(persistenceId, criteria)));

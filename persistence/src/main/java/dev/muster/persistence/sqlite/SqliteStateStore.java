@@ -8,14 +8,21 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
 
 /**
- * The durable state plugin, in the journal's file. Each write is checked against fence and revision in the transaction that stores it.
+ * The Pekko durable state plugin for SQLite, which uses the journal's file. Select it with
+ * {@code pekko.persistence.state.plugin = "muster.persistence.sqlite.state"}.
+ *
+ * <p>Each write checks the fence and the revision in the transaction that stores it. Reading a state acquires its
+ * fence, so only the entity itself should read through this plugin.
  */
 public final class SqliteStateStore extends StateStorePlugin {
     private final SqliteStore store;
     private final ExtendedActorSystem system;
     private final HeldEpochs heldEpochs = new HeldEpochs();
 
-    /** Opens the file that the actor system's configuration names, until the system ends. For Pekko, which calls it by reflection. */
+    /**
+     * Opens the file set in {@code muster.persistence.sqlite.file}, and keeps it open until the actor system
+     * terminates. Pekko calls this constructor by reflection.
+     */
     public SqliteStateStore(ExtendedActorSystem system) {
         super(system);
         this.system = system;

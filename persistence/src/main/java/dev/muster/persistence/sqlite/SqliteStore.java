@@ -11,8 +11,9 @@ import org.apache.pekko.actor.ActorSystem;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One open file, shared by all journals, snapshot and state stores of this JVM that name it. The last one to close it ends its
- * threads and connections; then it can be opened again.
+ * An open journal file with its writer thread and reader pool, shared by all plugins in this JVM that use the same
+ * path. It is reference counted: the last {@link #close} stops the threads and closes the connections, after which the
+ * file can be opened again.
  */
 public final class SqliteStore implements AutoCloseable {
     private static final Map<Path, SqliteStore> OPEN_STORES = new HashMap<>();
@@ -33,10 +34,10 @@ public final class SqliteStore implements AutoCloseable {
     }
 
     /**
-     * Opens the file that the actor system's configuration names, or joins those that have it open. If the file cannot be used now, all that
-     * is asked of it fails with the reason until it can.
+     * Opens or shares the file in the actor system's configuration, and registers it with {@link StoreHealth}. If the
+     * file is unusable, operations fail with the cause until it becomes usable.
      *
-     * @throws IllegalStateException if the file is open with other settings
+     * @throws IllegalStateException if the file is already open with different settings
      */
     static SqliteStore open(ActorSystem system) {
         SqliteStore store = open(SqliteSettings.from(system.settings().config()));
@@ -45,9 +46,9 @@ public final class SqliteStore implements AutoCloseable {
     }
 
     /**
-     * As for an actor system that is configured so, but nobody is told of its faults.
+     * Opens or shares a file without registering it with {@link StoreHealth}.
      *
-     * @throws IllegalStateException if the file is open with other settings
+     * @throws IllegalStateException if the file is already open with different settings
      */
     public static SqliteStore open(SqliteSettings settings) {
         synchronized (OPEN_STORES) {
@@ -55,7 +56,8 @@ public final class SqliteStore implements AutoCloseable {
             if (store == null) {
                 store = new SqliteStore(settings);
                 store.writer.start();
-                CompletableFuture<?> unused = store.write(db -> 0); // what is wrong is to be known at once
+                // An empty write reveals any fault immediately.
+                CompletableFuture<?> unused = store.write(db -> 0);
                 OPEN_STORES.put(settings.file(), store);
             } else if (!store.settings.equals(settings)) {
                 throw new IllegalStateException("The journal file [" + settings.file()
@@ -74,7 +76,10 @@ public final class SqliteStore implements AutoCloseable {
         return readers.submit(read);
     }
 
-    /** Whether one of the {@link FileMarkers} is in the file; fails if the file cannot be read now, or is not in its place. */
+    /**
+     * Checks whether the file contains one of the {@link FileMarkers}. Fails if the file is unreadable or was moved or
+     * replaced.
+     */
     public CompletableFuture<Boolean> hasMarker(String marker) {
         return read(db -> {
             boolean isPresent = FileMarkers.contains(db, marker);
@@ -83,7 +88,7 @@ public final class SqliteStore implements AutoCloseable {
         });
     }
 
-    /** Why it takes no writes, if so. */
+    /** Returns the fault that prevents writes, if any. */
     public Optional<StoreFault> fault() {
         return file.fault().or(faultTracker::fault);
     }

@@ -19,7 +19,7 @@ import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
-/** Reads the journal's file through the connections that recoveries use, so writers do not wait for it. */
+/** Implements {@link StoreReader} on the reader pool that recoveries use, so it never blocks writers. */
 public final class SqliteStoreReader extends StoreReader {
     private static final String SELECT_STATE =
             "SELECT revision, timestamp, serializer_id, serializer_manifest, payload FROM state WHERE persistence_id = ?";
@@ -31,7 +31,7 @@ public final class SqliteStoreReader extends StoreReader {
     private final Serialization serialization;
     private final SqliteStore store;
 
-    /** Joins those that have the file of an actor system open. */
+    /** Shares the open journal file of an actor system. */
     public SqliteStoreReader(ActorSystem system) {
         this.serialization = SerializationExtension.get(system);
         this.store = SqliteStore.open(SqliteSettings.from(system.settings().config()));
@@ -97,7 +97,10 @@ public final class SqliteStoreReader extends StoreReader {
                         .toEventOffset()));
     }
 
-    /** Times have no index, but grow with the numbers of the log, unless the clock of the machine was set back. */
+    /**
+     * Finds the last ordinal stored before a time by binary search. Timestamps have no index, but they increase with
+     * the ordinal unless the machine's clock was set back.
+     */
     private static long lastOrdinalBefore(JournalConnection db, long millis) throws SQLException {
         long low = 0;
         long high = EventLogQueries.highestOrdinal(db);

@@ -13,8 +13,8 @@ import java.util.concurrent.CompletionStage;
 import org.sqlite.SQLiteConfig;
 
 /**
- * Keeps the record of a cluster in the journal's file, in a table that is made with the first record; earlier releases pass over it. Only the
- * nodes of one machine share a file.
+ * Stores a cluster's membership record in the journal file, which only the nodes of one machine can share. The table is
+ * created with the first record, and earlier releases ignore it.
  */
 public final class SqliteWitness implements Witness, AutoCloseable {
     private static final String CREATE_TABLE = """
@@ -34,13 +34,16 @@ public final class SqliteWitness implements Witness, AutoCloseable {
     private final SqliteStore store;
     private final String clusterName;
 
-    /** Opens the file until it is closed. */
+    /** Opens the file and keeps it open until {@link #close}. */
     public SqliteWitness(SqliteSettings settings, String clusterName) {
         this.store = SqliteStore.open(settings);
         this.clusterName = clusterName;
     }
 
-    /** Drops all records if no process has the file open. Then all who ran on it have ended, and those who follow may have other addresses. */
+    /**
+     * Drops all cluster records if no process has the file open. In that case all recorded members have stopped, and
+     * their successors may have different addresses.
+     */
     public static void dropIfUnused(Path file) throws SQLException {
         SQLiteConfig exclusive = new SQLiteConfig();
         exclusive.setLockingMode(SQLiteConfig.LockingMode.EXCLUSIVE);
@@ -55,7 +58,7 @@ public final class SqliteWitness implements Witness, AutoCloseable {
         }
     }
 
-    /** Reads where writes are made, one after the other, so that none before is missing. */
+    /** Runs on the writer thread, so that the read sees every write submitted before it. */
     @Override
     public CompletionStage<ClusterRecord> read() {
         return store.write(this::readRecord);

@@ -15,20 +15,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The one thread of this JVM that writes to one file. It takes what waits in a bounded queue and commits it as one
- * {@code BEGIN IMMEDIATE} transaction. If a piece of work fails in it, all are written again, each under a savepoint, so that
- * one takes back its own changes and nothing else. A future completes only after the commit. When the transaction as a whole fails, all of
- * it failed, unless that was for a lock, and the next starts on a fresh connection if this one had begun. Meanwhile the thread looks every
- * second whether the file takes writes again, so that a node that gets no requests because of it comes back, too.
+ * The single thread that writes to one journal file in this JVM. It drains a bounded queue and commits each batch as
+ * one {@code BEGIN IMMEDIATE} transaction (group commit). A future completes only after the commit.
  *
- * <p>While another process holds the write lock, each write waits for it as long as the busy timeout after it was queued, and no longer,
- * however many wait before it or with it.
+ * <p>If a task fails, the batch is rolled back and run again with a savepoint around each task, so that only the failed
+ * task is undone. If the transaction as a whole fails, all of its tasks fail, unless the cause was a lock. The next
+ * transaction uses a new connection unless the failure was a lock that prevented this one from starting.
+ *
+ * <p>While another process holds the write lock, each task waits for at most the busy timeout, measured from when it
+ * was queued. While there is a fault, the thread tries a write every second, so that a node recovers even if the fault
+ * has stopped all traffic to it.
  */
 final class SqliteWriter implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(SqliteWriter.class);
     private static final WriteTask<?> SHUTDOWN = new WriteTask<>(db -> "closed");
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
-    /** Between attempts at a transaction that finds a lock after it has begun, which costs a connection each. */
+    /**
+     * The delay before retrying a transaction that hit a lock after it had started. Each such attempt costs a new
+     * connection.
+     */
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(10);
 
     private final SqliteSettings settings;
@@ -38,7 +43,7 @@ final class SqliteWriter implements AutoCloseable {
     private final BlockingQueue<WriteTask<?>> queue;
     private final Thread thread;
     private boolean isClosed;
-    /** Touched by the writer thread alone. */
+    /** Accessed only by the writer thread. */
     private @Nullable JournalConnection connection;
 
     SqliteWriter(SqliteSettings settings, PinnedFile file, SqliteFaultTracker faultTracker) {
@@ -55,7 +60,10 @@ final class SqliteWriter implements AutoCloseable {
         thread.start();
     }
 
-    /** Queues work, which may run twice; nothing of the first run is kept then. The future fails at once if the queue is full or the writer is closed. */
+    /**
+     * Queues work. It may run more than once, in which case the earlier runs are rolled back. The future fails
+     * immediately if the queue is full or the writer is closed.
+     */
     <T extends @Nullable Object> CompletableFuture<T> submit(JournalConnection.SqlWork<T> work) {
         WriteTask<T> task = new WriteTask<>(work);
         synchronized (this) {
@@ -69,7 +77,7 @@ final class SqliteWriter implements AutoCloseable {
         return task.future;
     }
 
-    /** Writes what was queued, then ends the thread and closes the connection. */
+    /** Writes the queued tasks, then stops the thread and closes the connection. */
     @Override
     public void close() {
         synchronized (this) {
@@ -97,7 +105,10 @@ final class SqliteWriter implements AutoCloseable {
         discardConnection();
     }
 
-    /** What was queued first; while there is a fault, a write that changes nothing if that does not come soon. */
+    /**
+     * Waits for the next task. During a transient fault, returns a no-op probe write if no task arrives within the
+     * probe interval.
+     */
     private WriteTask<?> awaitNextTask() {
         try {
             WriteTask<?> queued = queue.poll(PROBE_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
@@ -111,7 +122,10 @@ final class SqliteWriter implements AutoCloseable {
         }
     }
 
-    /** So that what is wrong with its place is known and logged at once, not with the next write. */
+    /**
+     * Runs while idle, so that a moved or replaced file is reported immediately instead of at the next write. Also runs
+     * a checkpoint if one is due.
+     */
     private void runIdleChecks() {
         try {
             file.requireInPlace();
@@ -126,8 +140,9 @@ final class SqliteWriter implements AutoCloseable {
         }
     }
 
-    /** Leaves those in the batch that are to be tried again. */
-    @SuppressWarnings("CatchingUnchecked") // whatever broke, the callers must hear of it and the thread must go on
+    /** Commits a batch and removes the finished tasks from it. The remaining tasks must be retried. */
+    // After any failure, the callers must be notified and the thread must keep running.
+    @SuppressWarnings("CatchingUnchecked")
     private void commitBatch(List<WriteTask<?>> batch) {
         boolean hasBegun = false;
         try {
@@ -164,7 +179,7 @@ final class SqliteWriter implements AutoCloseable {
         checkpointIfDue();
     }
 
-    /** All of the batch, unless it was for a lock. */
+    /** Fails and removes every task, or only those past their deadline if the cause is a lock. */
     private void failUnretryableTasks(List<WriteTask<?>> batch, SQLException cause) {
         if (faultTracker.recordFailure(cause)) {
             LOG.warn(
@@ -192,7 +207,8 @@ final class SqliteWriter implements AutoCloseable {
     }
 
     /**
-     * In a transaction that has begun. Hardly any batch has a piece of work that fails, so only one that has is written piece by piece.
+     * Runs a batch in the open transaction and commits it. Savepoints are used only after a task has failed, which is
+     * rare.
      */
     private void runAndCommit(JournalConnection db, List<WriteTask<?>> batch) throws SQLException {
         if (!tryRunAll(db, batch)) {
@@ -248,7 +264,7 @@ final class SqliteWriter implements AutoCloseable {
             this.work = work;
         }
 
-        /** Runs the work; a failure that lies in the work itself is kept for its caller. */
+        /** Runs the work. A failure that affects only this task is saved for its caller instead of being thrown. */
         void run(JournalConnection db) throws SQLException {
             failure = null;
             try {
@@ -263,7 +279,7 @@ final class SqliteWriter implements AutoCloseable {
             }
         }
 
-        /** As {@link #run}, and takes back what it has changed if it fails. */
+        /** Like {@link #run}, but rolls back the task's changes if it fails. */
         void runInSavepoint(JournalConnection db) throws SQLException {
             db.execute("SAVEPOINT task");
             run(db);
@@ -273,7 +289,7 @@ final class SqliteWriter implements AutoCloseable {
             db.execute("RELEASE task");
         }
 
-        @SuppressWarnings("NullAway") // a result that is null is one that T allows
+        @SuppressWarnings("NullAway") // The result is null only if T allows null.
         void complete() {
             if (failure != null) {
                 future.completeExceptionally(failure);

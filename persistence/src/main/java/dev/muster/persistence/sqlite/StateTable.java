@@ -8,21 +8,22 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 
 /**
- * The statements of the state store: the present state of each persistence id, and the fence that guards it. A deleted state
- * leaves its row behind, so that its revision goes on and a stale writer cannot bring it back.
+ * The SQL operations on the {@code state} table, which holds the current state, revision and fence epoch of each
+ * persistence id. Deleting a state keeps its row, so that revisions continue and a stale writer cannot restore the
+ * state.
  */
 final class StateTable {
     private static final String EPOCH_AND_REVISION = "SELECT epoch, revision FROM state WHERE persistence_id = ?";
 
-    /** The fence as taken, and what it guards, both read in one statement. */
+    /** A newly acquired epoch, with the revision and state that were read in the same statement. */
     record FencedState(long epoch, long revision, SerializedValue state) {}
 
-    /** A state to be stored in place of the one with the revision before. */
+    /** A state that replaces the one with the previous revision. */
     record StateRow(String persistenceId, long revision, long timestampMillis, SerializedValue state) {}
 
     private StateTable() {}
 
-    /** Stores a higher epoch than any before; writers that hold a lower one are refused from here on. */
+    /** Increments the epoch, so that writers with a lower one are rejected from now on. */
     static FencedState acquireFence(JournalConnection db, String persistenceId) throws SQLException {
         try (ResultSet row = db.query("""
                 INSERT INTO state (persistence_id, epoch, revision, timestamp) VALUES (?, 1, 0, 0)
@@ -33,7 +34,7 @@ final class StateTable {
         }
     }
 
-    /** Replaces the state; one that is absent deletes it. */
+    /** Replaces the state. An absent state deletes it. */
     static void write(JournalConnection db, StateRow row, long heldEpoch, long confirmedRevision) throws SQLException {
         checkFenceAndRevision(db, row, heldEpoch, confirmedRevision);
         db.update(
@@ -51,12 +52,15 @@ final class StateTable {
                 row.state().bytes());
     }
 
-    /** The revision stored last, 0 if there is none. */
+    /** Returns the stored revision, or 0 if there is none. */
     static long readRevision(JournalConnection db, String persistenceId) throws SQLException {
         return db.queryLong("SELECT revision FROM state WHERE persistence_id = ?", persistenceId);
     }
 
-    /** Refuses a writer that does not hold the fence, and one that does not know the revision stored last. */
+    /**
+     * Rejects the write if the store has lost revisions, the writer does not hold the fence, or the revision is not the
+     * next one.
+     */
     private static void checkFenceAndRevision(
             JournalConnection db, StateRow row, long heldEpoch, long confirmedRevision) throws SQLException {
         try (ResultSet stored = db.query(EPOCH_AND_REVISION, row.persistenceId())) {

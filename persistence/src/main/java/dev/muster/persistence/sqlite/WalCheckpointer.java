@@ -7,16 +7,21 @@ import java.sql.SQLException;
 import java.time.Duration;
 
 /**
- * Keeps the write-ahead log from growing without end, and what was deleted from staying in it. SQLite copies it into the file by itself, and begins
- * it anew when nobody has written meanwhile; of several busy writers, one always has. So whoever finds it large, or has not emptied it for a while,
- * holds the others up for the moment that the rest takes. Not thread safe: the writer thread owns it.
+ * Forces checkpoints, so that the write-ahead log (WAL) stays bounded and deleted data does not linger in it. Not
+ * thread safe; owned by the writer thread.
+ *
+ * <p>SQLite checkpoints automatically, but it resets the WAL only if no process wrote during the checkpoint, which
+ * never happens with several busy writers. A writer that finds the WAL too large or too old therefore runs a truncating
+ * checkpoint, which briefly blocks the other writers.
  */
 final class WalCheckpointer {
-    /** What the log's file keeps when it begins anew, too. */
+    /** The WAL size that triggers a checkpoint. SQLite also truncates the WAL file to this size when it resets it. */
     static final long MAX_WAL_BYTES = 64 << 20;
-    /** How much more is written before the next attempt when a long read has hindered one. */
+    /** How much the WAL must grow before the next attempt if a long read has blocked a checkpoint. */
     private static final long RETRY_AFTER_BYTES = 16 << 20;
-    /** The log still has what was deleted, and the file does too until the log is copied into it. */
+    /**
+     * Bounds how long deleted data survives, because both the WAL and the database file contain it until a checkpoint.
+     */
     static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
 
     private final Path walFile;
@@ -28,7 +33,10 @@ final class WalCheckpointer {
         this.lastCheckpointNanos = nowNanos;
     }
 
-    /** To be called after commits and when there are none, outside of a transaction. */
+    /**
+     * Runs a checkpoint if the WAL is too large or too old. Call it after commits and while idle, outside any
+     * transaction.
+     */
     void checkpointIfDue(JournalConnection db, long nowNanos) throws SQLException, IOException {
         long bytes = Files.size(walFile);
         boolean isOverdue = bytes > 0 && nowNanos - lastCheckpointNanos >= MAX_INTERVAL.toNanos();

@@ -12,30 +12,35 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Keeps events back from readers until they survive a loss of power. With {@code synchronous = NORMAL} the last writes may be forgotten then, and their
- * numbers given again: whoever had read them, and written that elsewhere, would pass over new events. What is written to SQLite's log is on the disk when
- * the log is forced, whichever process has written it; one such call serves all who wait.
+ * Withholds events from event log readers until they are durable. With {@code synchronous = NORMAL}, a power failure
+ * can lose the last writes, and their ordinals are then reused. A reader that had stored such an offset elsewhere would
+ * skip the new events.
+ *
+ * <p>One fsync of the write-ahead log covers the writes of all processes, so it serves all waiting readers.
  */
 final class WalSync {
     private final Executor executor;
     private final Runnable fsync;
-    /** Up to where events have been read. */
+    /** The highest ordinal that any reader has read. */
     private final AtomicLong highestReadOrdinal = new AtomicLong();
 
     private volatile long syncedOrdinal;
 
     /**
-     * For one file.
+     * Creates an instance for one file.
      *
-     * @param executor may block
-     * @param fsync brings the log to the disk
+     * @param executor runs the fsync, so it must allow blocking
+     * @param fsync flushes the write-ahead log to disk
      */
     WalSync(Executor executor, Runnable fsync) {
         this.executor = executor;
         this.fsync = fsync;
     }
 
-    /** For a journal. With {@code synchronous = OFF} nothing is promised, so it costs nothing. */
+    /**
+     * Creates the instance for a journal. With {@code synchronous = OFF} there is no durability guarantee, so it never
+     * syncs.
+     */
     static WalSync of(SqliteSettings settings, Executor executor) {
         Path walFile = JournalFiles.walPathOf(settings.file());
         return new WalSync(
@@ -46,13 +51,13 @@ final class WalSync {
         try (FileChannel channel = FileChannel.open(walFile, StandardOpenOption.WRITE)) {
             channel.force(false);
         } catch (NoSuchFileException missing) {
-            // All of it is in the journal's file, which SQLite has forced before it deleted the log.
+            // All data is in the database file, which SQLite synced before it deleted the write-ahead log.
         } catch (IOException failed) {
             throw new UncheckedIOException("Failed to sync [" + walFile + "] to disk", failed);
         }
     }
 
-    /** The same page once its events are on the disk. */
+    /** Completes with the page once its events are durable. */
     CompletionStage<EventLogQueries.LogPage> whenSynced(EventLogQueries.LogPage page) {
         if (page.events().isEmpty() || page.readTo() <= syncedOrdinal) {
             return CompletableFuture.completedFuture(page);

@@ -12,11 +12,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The process that keeps others from writing to a file, as Linux tells it. SQLite's writers take turns by a lock on one byte of the
- * {@code -shm} file; no system gives such a lock to another process while its holder lives, even if that stands still.
+ * Identifies the process that holds a database's write lock, using Linux's {@code /proc/locks}. SQLite's writers
+ * serialize on a lock on one byte of the {@code -shm} file. The operating system never releases that lock while its
+ * holder is alive, even if the holder is suspended.
  */
 final class WriteLockOwner {
-    /** Where SQLite's file format (section 2.2.1, "The WAL-Index File Format") puts the lock of writers. */
+    /** The byte offset of the write lock; see SQLite's file format, section 2.2.1, "The WAL-Index File Format". */
     private static final int WRITE_LOCK_OFFSET = 120;
 
     private static final Path LOCKS = Path.of("/proc/locks");
@@ -25,7 +26,10 @@ final class WriteLockOwner {
 
     private WriteLockOwner() {}
 
-    /** The process, in words that follow "by"; none where the system does not tell. */
+    /**
+     * Returns a phrase such as "process 42" that completes "locked by", or empty if the operating system does not
+     * expose the holder.
+     */
     static Optional<String> describeOwner(Path database) {
         try (Stream<String> locks = Files.lines(LOCKS, ISO_8859_1)) {
             String inode =
@@ -48,7 +52,7 @@ final class WriteLockOwner {
         return "process " + pid + (isStopped(pid) ? ", which is stopped (resume it with kill -CONT " + pid + ")" : "");
     }
 
-    /** The state stands behind the name, which is in parentheses and may have some itself. */
+    /** The state field follows the command name, which is in parentheses and may itself contain parentheses. */
     private static boolean isStopped(String pid) {
         try {
             String status = Files.readString(Path.of("/proc", pid, "stat"), ISO_8859_1);

@@ -1,4 +1,7 @@
-/** The store in one SQLite file that the JVMs of a machine share: one thread writes, and a fence refuses a stale writer. */
+/**
+ * The SQLite store: journal, snapshot store, durable state store and event log in one file, which the JVMs of one
+ * machine share. Each JVM writes through a single thread, and a fence rejects stale writers.
+ */
 @NullMarked
 package dev.muster.persistence.sqlite;
 

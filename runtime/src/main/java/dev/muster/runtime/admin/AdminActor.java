@@ -10,13 +10,15 @@ import org.apache.pekko.actor.Props;
 import org.apache.pekko.dispatch.Dispatchers;
 
 /**
- * Answers what {@link MemberQueryClient} asks of this member. A question is a JSON object as bytes; its answer has {@code rows} and how many were {@code omitted}, or a
- * {@code problem}, also for a question of a later release.
+ * Replies to the admin queries that a {@link MemberQueryClient} sends to this member.
+ *
+ * <p>A query is a JSON object, sent as bytes. The reply contains either {@code rows} and the number of {@code omitted}
+ * rows, or a {@code problem}. An unknown query from a later release also gets a {@code problem}.
  */
 final class AdminActor extends AbstractActor {
     static final String NAME = "muster-admin";
 
-    /** What fits a frame of Artery with room to spare. */
+    /** Leaves room to spare in an Artery frame. */
     static final int MAX_REPLY_BYTES = 200_000;
 
     private final Function<JsonNode, List<? extends Record>> queryHandler;
@@ -25,7 +27,10 @@ final class AdminActor extends AbstractActor {
         this.queryHandler = queryHandler;
     }
 
-    /** Answers run the application's checks of readiness, so they keep off the threads of entities. */
+    /**
+     * The actor uses the blocking dispatcher, because a status query runs the application's readiness checks, which
+     * must not occupy entity threads.
+     */
     static Props props(Function<JsonNode, List<? extends Record>> queryHandler) {
         return Props.create(AdminActor.class, () -> new AdminActor(queryHandler))
                 .withDispatcher(Dispatchers.DefaultBlockingDispatcherId());
@@ -48,7 +53,9 @@ final class AdminActor extends AbstractActor {
         }
     }
 
-    /** The first rows, as far as they fit. */
+    /**
+     * Builds a reply from as many leading rows as fit into {@link #MAX_REPLY_BYTES}, and counts the rest as omitted.
+     */
     static ObjectNode buildReply(List<? extends Record> allRows) {
         ObjectNode reply = AdminJson.newObject();
         ArrayNode rows = reply.putArray("rows");

@@ -7,13 +7,16 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Records, lists, maps and trees as JSON. Jackson is loaded at the first call, not when the node starts. Thread safe. */
+/**
+ * Converts records, collections and JSON trees to and from JSON. Jackson is loaded on first use, so that it does not
+ * slow down startup. Thread safe.
+ */
 public final class AdminJson {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
     private AdminJson() {}
 
-    /** The document for a value, on one line. */
+    /** Serializes a value as a single line. */
     public static String toJson(Object value) {
         try {
             return MAPPER.writeValueAsString(value);
@@ -38,7 +41,6 @@ public final class AdminJson {
         }
     }
 
-    /** The components of a record. */
     static ObjectNode toTree(Record value) {
         return MAPPER.valueToTree(value);
     }

@@ -1,6 +1,9 @@
 package dev.muster.runtime.admin;
 
-/** A request that is understood and cannot be met: an HTTP status, and a sentence for the operator. */
+/**
+ * Rejects an admin request that is well-formed but cannot be fulfilled. It carries the HTTP status and a message for
+ * the operator.
+ */
 final class AdminRequestException extends RuntimeException {
     private final int status;
 

@@ -13,21 +13,29 @@ import java.util.List;
 import java.util.function.Function;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
-/** The paths below {@code /muster}, which {@code muster ctl} uses. What changes something, or shows what users have stored or named, needs the token. */
+/**
+ * The HTTP routes under {@code /muster}, which {@code muster ctl} calls. Routes that change something or expose user
+ * data require the token.
+ */
 public final class AdminRoutes {
-    /** The role of a member that answers what an operator asks through another one. */
+    /**
+     * The member role that advertises an {@link AdminActor}. Members of earlier releases lack it and are not queried.
+     */
     public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "admin";
 
     private final Node node;
     private final List<EntityType<?>> types;
 
-    /** For a node that may not have joined yet. */
+    /** Creates the routes. The node need not have joined yet. */
     public AdminRoutes(Node node, List<EntityType<?>> types) {
         this.node = node;
         this.types = types;
     }
 
-    /** Lets a node answer the other members until it stops; to be called once before it joins, whether it has pages or not. */
+    /**
+     * Starts the actor that replies to admin queries from other members. Call this once before the node joins, whether
+     * or not it has a web server.
+     */
     public static void startQueryActor(
             Node node, Sharding sharding, NodeLease lease, List<EntityType<?>> types, String version) {
         MemberQueryHandler queryHandler = new MemberQueryHandler(node, sharding, lease, types, version);
@@ -36,7 +44,6 @@ public final class AdminRoutes {
         system.registerOnTermination((Runnable) node.membership().onDecision(queryHandler::recordDecision)::close);
     }
 
-    /** Adds the paths. */
     public void addTo(Routes routes) {
         ClusterEndpoints cluster = new ClusterEndpoints(node, types);
         EntityEndpoints entities = new EntityEndpoints(node, types);

@@ -16,19 +16,23 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What one node knows of members, shards and decisions, as records that {@link AdminJson} writes. None has user data, and nothing here waits. */
+/**
+ * Converts this node's view of members, shards and downing decisions into records that {@link AdminJson} serializes.
+ * The records contain no user data, and no method blocks. Component names are JSON field names.
+ */
 public final class AdminViews {
     private AdminViews() {}
 
     /**
      * A member as this node sees it.
      *
-     * @param uid tells this run from others at the address, in hexadecimal
+     * @param uid in hexadecimal; distinguishes this node from earlier and later ones at the same address
      * @param status joining, up, leaving or down
-     * @param liveness alive, suspect or unreachable; null for this node, and while failure detection does not know the member
-     * @param link up, or down if only others reach it; null as {@code liveness} is
-     * @param suspicion how improbable its silence is: {@link PeerHealth#suspicionLevel}
-     * @param roundTripMillis the 99th percentile; null before the first
+     * @param liveness alive, suspect or unreachable; null for this node, and for a member that the failure detector
+     *     does not track yet
+     * @param link up, or down if only other nodes reach the member; null if {@code liveness} is null
+     * @param suspicion the member's {@linkplain PeerHealth#suspicionLevel suspicion level}
+     * @param roundTripMillis the 99th percentile of the round-trip time; null before the first measurement
      */
     public record MemberRow(
             String address,
@@ -45,9 +49,9 @@ public final class AdminViews {
     /**
      * A shard that this node hosts.
      *
-     * @param entities how many are in memory
-     * @param handingOffMillis for how long it has been on its way to another node; null if it is not
-     * @param awaited the members for whose messages the hand-off waits
+     * @param entities the number of entities in memory
+     * @param handingOffMillis how long the shard's hand-off has been running; null if there is none
+     * @param awaited the members whose in-flight messages the hand-off is waiting for
      */
     public record ShardRow(
             String type,
@@ -59,21 +63,21 @@ public final class AdminViews {
             List<String> awaited) {}
 
     /**
-     * All shards of one type on this node.
+     * The totals over all shards of one entity type on this node.
      *
-     * @param shards how many it hosts
-     * @param held how many messages wait here for the owner of their shard, wherever that is
+     * @param shards the number of shards that this node hosts
+     * @param held the number of messages that are buffered on this node until the owner of their shard is known
      */
     public record TypeRow(String type, int shards, int entities, double perSecond, int handingOff, int held) {}
 
     /**
-     * Whom this node has downed.
+     * A downing decision of this node.
      *
-     * @param ground crash, split, lost, removed or no_lease: {@link Decision.Ground}
+     * @param ground the {@link Decision.Ground} in lower case: crash, split, lost, removed or no_lease
      */
     public record DecisionRow(String ground, List<String> victims, String strategy, String sentence) {}
 
-    /** The members, in the order of their addresses. */
+    /** Returns one row per member, ordered by address. */
     public static List<MemberRow> memberRows(Membership membership) {
         NodeId self = membership.self().node();
         MembershipHealth health = membership.health();
@@ -98,7 +102,7 @@ public final class AdminViews {
                         .orElse(null));
     }
 
-    /** The shards of a type that this node hosts, by number. */
+    /** Returns the shards of a type that this node hosts, ordered by shard number. */
     public static List<ShardRow> hostedShardRows(Sharding sharding, EntityType<?> type) {
         return toHostedShardRows(type, sharding.shards(type.type()));
     }
@@ -123,7 +127,6 @@ public final class AdminViews {
                 addressesOf(shard.awaited()));
     }
 
-    /** The sums of a type on this node. */
     public static TypeRow typeTotals(Sharding sharding, EntityType<?> type) {
         List<ShardView> all = sharding.shards(type.type());
         List<ShardRow> hosted = toHostedShardRows(type, all);
@@ -138,7 +141,6 @@ public final class AdminViews {
                 all.stream().mapToInt(ShardView::held).sum());
     }
 
-    /** One of {@link Membership#decisions}. */
     public static DecisionRow toDecisionRow(Decision decision) {
         return new DecisionRow(
                 lowerCaseName(decision.ground()),

@@ -18,7 +18,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What an operator asks of the whole cluster, or tells its members, through this node. Calls block for up to {@link MemberQueryClient#QUERY_TIMEOUT}, twice at most. */
+/**
+ * Implements the admin routes that query or command the whole cluster through this node. A call blocks for at most
+ * twice {@link MemberQueryClient#QUERY_TIMEOUT}.
+ */
 final class ClusterEndpoints {
     private static final int DEFAULT_HOT_LIMIT = 20;
     private static final int MAX_HOT_LIMIT = 128;
@@ -27,7 +30,12 @@ final class ClusterEndpoints {
     private final List<EntityType<?>> types;
     private final MemberQueryClient queryClient;
 
-    /** @param healthy whether every member is reachable, and all that can be asked have said that they are ready */
+    /**
+     * The response of {@code /muster/status}.
+     *
+     * @param healthy whether every member is reachable, and every member that supports admin queries has reported that
+     *     it is ready
+     */
     record ClusterStatus(
             String cluster,
             String node,
@@ -38,7 +46,11 @@ final class ClusterEndpoints {
 
     record MemberList(String cluster, List<AdminViews.MemberRow> rows) {}
 
-    /** @param owner null if no member hosts the shard, or none of those that have answered */
+    /**
+     * The response of {@code /muster/where}.
+     *
+     * @param owner the address of the shard's owner; null if the shard is not allocated, or its owner did not reply
+     */
     record EntityLocation(
             String type,
             String id,
@@ -47,7 +59,12 @@ final class ClusterEndpoints {
             boolean reachable,
             List<MissingMember> missing) {}
 
-    /** @param self whether it is the node that was asked, whose pages end with it */
+    /**
+     * The response of {@code /muster/drain}.
+     *
+     * @param self whether the drained member is the node that served this request, whose web server is therefore about
+     *     to stop
+     */
     record DrainResponse(String member, String uid, boolean self) {}
 
     ClusterEndpoints(Node node, List<EntityType<?>> types) {
@@ -112,7 +129,10 @@ final class ClusterEndpoints {
         return queryClient.queryAll(newQuery("decisions")).sorted(byTimeField("at"));
     }
 
-    /** Pekko names no owner at all while one member is silent; then the others are asked whether they are it. */
+    /**
+     * Finds the owner of an entity's shard. Pekko's lookup fails while any member is unresponsive, so in that case each
+     * member is queried for whether it hosts the shard.
+     */
     EntityLocation locateEntity(WebRequest request) {
         EntityType<?> type = QueryParameters.requireEntityType(request, types);
         String id = QueryParameters.requireString(request, "id");
@@ -170,7 +190,10 @@ final class ClusterEndpoints {
                 target.equals(node.self().node()));
     }
 
-    /** The member with the address that {@code member} names; a host will do where it has only one. */
+    /**
+     * Returns the member that the {@code member} query parameter identifies, by {@code host:port} or by a host that has
+     * only one member.
+     */
     private Member resolveMember(WebRequest request) {
         String name = QueryParameters.requireString(request, "member");
         List<Member> members = node.membership().members();
@@ -191,7 +214,7 @@ final class ClusterEndpoints {
         return AdminJson.newObject().put("ask", name);
     }
 
-    /** About the type that the request names, or all. */
+    /** Creates a query for the entity type in the request's {@code type} parameter, or for all types if it has none. */
     private ObjectNode newQuery(String name, WebRequest request) {
         return request.query("type").isPresent()
                 ? newQuery(name)

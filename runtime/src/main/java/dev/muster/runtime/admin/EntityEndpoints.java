@@ -24,24 +24,33 @@ import java.util.function.Function;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.jspecify.annotations.Nullable;
 
-/** What entities have stored, read from the store by this node: no entity is woken, and no other member is needed. Calls block. */
+/**
+ * Implements the admin routes that show the stored state and events of entities. They read the store directly, so they
+ * activate no entity and need no other member. Calls block.
+ */
 final class EntityEndpoints {
     private static final int DEFAULT_EVENT_COUNT = 10;
     private static final int MAX_EVENT_COUNT = 1000;
 
-    /** An answer has events up to so many stored bytes, and one more. */
+    /** Limits the total stored size of the events in a response, which may exceed it by one event. */
     private static final int MAX_RESPONSE_BYTES = 4 << 20;
 
-    /** How far back the last events are looked for among what an entity stores beside them. */
+    /**
+     * How many journal entries are searched backward for an entity's last events. The journal also holds entries that
+     * are not events, such as stored replies.
+     */
     private static final int MAX_LOOKBACK = 100_000;
 
     private static final int DEFAULT_SINCE_SECONDS = 300;
     private static final int MAX_SINCE_SECONDS = 999_999_999;
 
-    /** Recoveries need the store, too. */
+    /** Keeps admin reads from starving entity recovery, which uses the same store. */
     private static final int MAX_CONCURRENT_READS = 4;
 
-    /** Longer than one who follows events on Cassandra waits for the next second. */
+    /**
+     * Longer than a permit is held by a request that follows events on Cassandra and waits for the next second to
+     * complete.
+     */
     private static final Duration READ_PERMIT_TIMEOUT = Duration.ofMillis(1500);
 
     private final Node node;
@@ -49,8 +58,10 @@ final class EntityEndpoints {
     private final Semaphore readPermits = new Semaphore(MAX_CONCURRENT_READS, true);
 
     /**
-     * @param event the name of its type; null where the events up to this number are deleted
-     * @param value null as {@code event} is
+     * One stored event, or a gap that deleted events have left.
+     *
+     * @param event the name of the event's type; null if the events up to this sequence number were deleted
+     * @param value the event as JSON; null if {@code event} is null
      */
     record EventRow(
             String id,
@@ -59,7 +70,11 @@ final class EntityEndpoints {
             @Nullable String event,
             @Nullable JsonNode value) {}
 
-    /** @param fault why there is no state, or what it lacks */
+    /**
+     * The state and last events of an event-sourced entity.
+     *
+     * @param fault why the state could not be rebuilt, or why it is incomplete
+     */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     record EventSourcedView(
             String type,
@@ -72,8 +87,10 @@ final class EntityEndpoints {
     record DurableStateView(String type, String id, long revision, String storedAt, JsonNode state) {}
 
     /**
-     * @param next the offset to go on from
-     * @param more whether the log had not been read to its end
+     * One page of the events of an entity type.
+     *
+     * @param next the offset at which the next page starts
+     * @param more whether the log has further events
      */
     record EventPage(List<EventRow> events, String next, boolean more) {}
 
@@ -141,7 +158,7 @@ final class EntityEndpoints {
         }
     }
 
-    /** Keeps the last of the events that it is given. */
+    /** Retains the most recent events that are added, up to a count and a total size. */
     private static final class RecentEventBuffer {
         private final StoredEntityInspector type;
         private final String id;

@@ -22,11 +22,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** The size of the journal, and copies of it. Where they go is not the caller's to say: a token is no licence to write anywhere on the machine. */
+/**
+ * Implements the admin routes that report the journal's size and back it up. The caller cannot choose where a backup is
+ * written, because the token must not grant write access to the whole file system.
+ */
 final class JournalEndpoints {
     private static final Logger LOG = OneLineLogger.of(JournalEndpoints.class);
 
-    /** What a copy must leave free, as a full disk stops the journal. */
+    /** The disk space that a backup must leave free, because a full disk stops the journal. */
     private static final long MIN_FREE_BYTES = 256 << 20;
 
     private static final DateTimeFormatter TIMESTAMP_FORMAT =
@@ -36,9 +39,11 @@ final class JournalEndpoints {
     private final AtomicBoolean isBackupRunning = new AtomicBoolean();
 
     /**
-     * @param place the file, or the keyspace
-     * @param bytes of the file and its log; Cassandra does not tell it
-     * @param faults why the store takes no writes
+     * The response of {@code /muster/journal}.
+     *
+     * @param place the SQLite file or the Cassandra keyspace
+     * @param bytes the size of the file and its write-ahead log; null for Cassandra
+     * @param faults the reasons why the store rejects writes, if it does
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     record JournalSize(
@@ -75,7 +80,7 @@ final class JournalEndpoints {
                 faults);
     }
 
-    /** Blocks until the copy is made and checked. */
+    /** Blocks until the backup has been written and verified. */
     BackupResult createBackup() {
         Long bytes = readSize().bytes();
         if (bytes == null) {

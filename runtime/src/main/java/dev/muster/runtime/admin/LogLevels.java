@@ -9,27 +9,30 @@ import org.slf4j.ILoggerFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Changes the level of a logger of this process until it ends. SLF4J cannot do that, so it takes Logback, which need not be on the class path. */
+/**
+ * Changes the level of a logger for the lifetime of this process. SLF4J has no API for that, so this class uses
+ * Logback, which is an optional dependency.
+ */
 final class LogLevels {
     static final String ROOT = Logger.ROOT_LOGGER_NAME;
 
     private static final Logger LOG = OneLineLogger.of(LogLevels.class);
 
-    /** Takes its own level from a logger. */
+    /** A pseudo-level that clears a logger's own level, so that it inherits its parent's. */
     private static final String INHERIT = "INHERIT";
 
     private static final List<String> LEVELS = List.of("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "OFF", INHERIT);
     private static final int MAX_LOGGER_NAME_LENGTH = 300;
 
-    /** A level that was changed; with {@code before} it is changed back. */
+    /** The result of a change. Setting the level to {@code before} reverts it. */
     record LevelChange(String logger, String before, String level) {}
 
     private LogLevels() {}
 
     /**
-     * The level in capitals.
+     * Validates a level for a logger and returns it in upper case.
      *
-     * @throws IllegalArgumentException if it is none, or none for that logger
+     * @throws IllegalArgumentException if the level or the logger name is invalid, or the root logger is set to inherit
      */
     static String validateLevel(String logger, String level) {
         String name = level.toUpperCase(Locale.ROOT);
@@ -62,7 +65,7 @@ final class LogLevels {
         return new LevelChange(logger, Logback.replaceLevel(backend, logger, newLevel), newLevel);
     }
 
-    /** Loaded only where Logback is. */
+    /** Isolates the references to Logback, so that they are loaded only if it is on the class path. */
     private static final class Logback {
         private Logback() {}
 

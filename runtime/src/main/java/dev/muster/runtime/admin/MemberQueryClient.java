@@ -20,24 +20,30 @@ import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.pattern.Patterns;
 
-/** Asks the {@link AdminActor} of members at once, and says who has not answered. Members that do not announce one are sent nothing. Thread safe. */
+/**
+ * Sends an admin query to the {@link AdminActor} of several members in parallel, merges their rows, and lists the
+ * members that did not reply. A member without the admin role is not queried. Thread safe.
+ */
 final class MemberQueryClient {
-    /** For all members together. */
+    /** The members are queried in parallel, so this also bounds the whole query. */
     static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
 
-    /** Why a member is missing with which nothing need be wrong. */
+    /** The one reason for a missing member that does not indicate a fault. */
     static final String EARLIER_RELEASE_REASON = "runs an earlier release of Muster, and was not asked";
 
     private final ActorSystem<?> system;
 
-    /** A member whose rows are lacking; the reason goes on from its address. */
+    /**
+     * A member that contributed no rows. The reason is phrased to follow the address, as in "did not answer within 3
+     * s".
+     */
     record MissingMember(String member, String reason) {}
 
     /**
-     * What members have said.
+     * The merged replies of the members.
      *
-     * @param rows each with the {@code member} that it is from
-     * @param omitted how many more there are
+     * @param rows the rows, each with a {@code member} field that holds its sender's address
+     * @param omitted how many further rows did not fit into the replies
      */
     record QueryResult(List<JsonNode> rows, List<MissingMember> missing, int omitted) {
         QueryResult sorted(Comparator<JsonNode> order) {
@@ -49,12 +55,15 @@ final class MemberQueryClient {
         this.system = system;
     }
 
-    /** Asks all members, and this node also before it is one. Blocks. */
+    /**
+     * Queries all members, including this node even if it has not joined yet. Blocks until all have replied or timed
+     * out.
+     */
     QueryResult queryAll(ObjectNode query) {
         return queryMatching(node -> true, query);
     }
 
-    /** Asks some. Blocks. */
+    /** Queries the members that match {@code filter}. Blocks until all have replied or timed out. */
     QueryResult queryMatching(Predicate<NodeId> filter, ObjectNode query) {
         SortedMap<NodeId, CompletableFuture<JsonNode>> replies = new TreeMap<>();
         knownMembers().forEach((node, member) -> {
@@ -100,8 +109,8 @@ final class MemberQueryClient {
         return Patterns.ask(actor, AdminJson.toBytes(query), QUERY_TIMEOUT)
                 .toCompletableFuture()
                 .thenApply(reply -> AdminJson.parse((byte[]) reply))
-                .orTimeout(
-                        QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS) // that of the ask ends with the actor system
+                // the ask's own timeout never fires once the actor system has stopped
+                .orTimeout(QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(failure -> problemReply("did not answer within " + QUERY_TIMEOUT.toSeconds() + " s"));
     }
 

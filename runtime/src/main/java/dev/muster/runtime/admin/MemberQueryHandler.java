@@ -19,9 +19,12 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 
-/** What this member says of itself when any member asks. The names of questions, their arguments and the components of rows are part of the wire. */
+/**
+ * Produces this member's rows for an admin query from any member. The query names, their arguments and the component
+ * names of the row records are part of the wire format.
+ */
 final class MemberQueryHandler {
-    /** So many characters of why a workflow is stuck are told, so that many fit an answer. */
+    /** Truncates the reason why a workflow is stuck, so that many workflows fit into one reply. */
     private static final int MAX_REASON_LENGTH = 500;
 
     private final Node node;
@@ -30,7 +33,7 @@ final class MemberQueryHandler {
     private final List<EntityType<?>> types;
     private final String version;
 
-    /** Guarded by itself. */
+    /** The most recent downing decisions, newest first. Guarded by its own monitor. */
     private final Deque<TimedDecisionRow> decisions = new ArrayDeque<>();
 
     record StatusRow(
@@ -57,7 +60,7 @@ final class MemberQueryHandler {
         this.version = version;
     }
 
-    /** Keeps a decision with the time that it lacks. */
+    /** Records a downing decision with the current time, because a decision has no timestamp of its own. */
     void recordDecision(Decision decision) {
         AdminViews.DecisionRow row = AdminViews.toDecisionRow(decision);
         String now = Instant.now().truncatedTo(ChronoUnit.MILLIS).toString();
@@ -69,7 +72,7 @@ final class MemberQueryHandler {
         }
     }
 
-    /** The rows for a question, those that matter most first. */
+    /** Returns the rows for a query. The most important rows come first, because the reply may be truncated. */
     List<? extends Record> handle(JsonNode query) {
         if (!query.path("uid").asText().equals(AdminViews.formatUid(node.self().node()))) {
             throw new AdminRequestException(409, "has stopped, and another process runs at its address");
@@ -129,7 +132,7 @@ final class MemberQueryHandler {
                 .toList();
     }
 
-    @SuppressWarnings("unchecked") // the class is one of workflows, whatever their plan
+    @SuppressWarnings("unchecked") // the class was checked to be a workflow, and its type arguments do not matter
     private List<StuckWorkflowRow> listStuckWorkflows(List<EntityType<?>> selectedTypes) {
         List<StuckWorkflowRow> rows = new ArrayList<>();
         for (EntityType<?> type : selectedTypes) {

@@ -17,38 +17,40 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.slf4j.Logger;
 
-/** An operator's wish that this node hands over all it has and stops, as on SIGTERM. Thread safe. */
+/**
+ * Carries out {@code muster ctl drain} on this node: the node hands off its shards, leaves the cluster and stops, as it
+ * does on SIGTERM. Thread safe.
+ */
 public final class NodeDrain implements Extension {
     private static final Logger LOG = OneLineLogger.of(NodeDrain.class);
     private static final Id ID = new Id();
 
-    /** Then the node is closed, however far it has come. */
+    /** After this time the node is closed, even if the coordinated shutdown has not finished. */
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(60);
 
     private final AtomicBoolean isRequested = new AtomicBoolean();
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
-    /** The run that leaves. */
+    /** The reply to a drain command, with the uid of the node that is leaving. */
     record DrainStarted(String uid) {}
 
     private NodeDrain() {}
 
-    /** That of the node that runs an actor system. */
     public static NodeDrain of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }
 
-    /** Whether an operator has asked for it. */
+    /** Returns whether an operator has requested a drain. */
     public boolean isRequested() {
         return isRequested.get();
     }
 
-    /** Waits until the node is closed, once that {@linkplain #isRequested is asked for}. */
+    /** Blocks until the drain has closed the node. Call this only if {@link #isRequested} is true. */
     public void awaitClosed() {
         closed.join();
     }
 
-    /** Why the cluster would suffer if one of its members left now. */
+    /** Returns why draining {@code target} now would harm the cluster, or empty if it is safe. */
     static Optional<String> findReasonNotToDrain(Member target, List<Member> members) {
         Optional<Member> unreachable =
                 members.stream().filter(member -> !member.isReachable()).findFirst();
@@ -61,7 +63,7 @@ public final class NodeDrain implements Extension {
         return isLast ? Optional.of("no other member is up to take its entities") : Optional.empty();
     }
 
-    /** Returns at once; a second call changes nothing. */
+    /** Starts the drain on a new thread and returns immediately. Idempotent. */
     DrainStarted start(Node node) {
         DrainStarted started = new DrainStarted(AdminViews.formatUid(node.self().node()));
         if (isRequested.compareAndSet(false, true)) {
@@ -75,7 +77,10 @@ public final class NodeDrain implements Extension {
         return started;
     }
 
-    /** Goes the way of SIGTERM first, on which the pages say until the end that the node is not ready, and who the members are. */
+    /**
+     * Runs the same coordinated shutdown as SIGTERM before closing the node. That keeps the web server running until
+     * the end, so that it can report that the node is not ready, and list the members.
+     */
     private void shutDown(Node node) {
         try {
             CoordinatedShutdown.get(node.system())

@@ -4,7 +4,10 @@ import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
 import java.util.List;
 
-/** Reads the query of a request. Ids stand there and not in the path, where proxies and servlet containers refuse or rewrite slashes and dots. */
+/**
+ * Reads and validates the query parameters of an admin request. Ids are passed in the query string, because proxies and
+ * servlet containers reject or rewrite slashes and dots in a path.
+ */
 final class QueryParameters {
     private QueryParameters() {}
 
@@ -14,7 +17,7 @@ final class QueryParameters {
                 .orElseThrow(() -> new IllegalArgumentException(name + " must be given and must not be empty"));
     }
 
-    /** A number from 0 to {@code max}. */
+    /** Returns a parameter as an integer from 0 to {@code max}, or the default if it is absent. */
     static int intOrDefault(WebRequest request, String name, int defaultValue, int max) {
         String text = request.query(name).orElse(Integer.toString(defaultValue));
         if (!text.matches("[0-9]{1,9}") || Integer.parseInt(text) > max) {
@@ -23,7 +26,7 @@ final class QueryParameters {
         return Integer.parseInt(text);
     }
 
-    /** The entity type that the query names. */
+    /** Returns the entity type that the {@code type} parameter names. */
     static EntityType<?> requireEntityType(WebRequest request, List<EntityType<?>> types) {
         String name = requireString(request, "type");
         return types.stream()

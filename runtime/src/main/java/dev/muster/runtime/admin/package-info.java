@@ -1,4 +1,4 @@
-/** What an operator asks and tells a node by HTTP. */
+/** The HTTP admin API behind {@code muster ctl}, and the queries between members that supply its data. */
 @NullMarked
 package dev.muster.runtime.admin;
 

@@ -6,13 +6,14 @@ import dev.muster.runtime.NodeSettings;
 import java.util.Collection;
 
 /**
- * By which spelling of its address a node is known. It answers to one only, and others look for it as it is spelled where they all find their
- * contact points; who is not there has the normal form.
+ * Chooses the spelling of the host that a node advertises. Pekko accepts messages for only one spelling of an address,
+ * and other nodes use the spelling in the shared list of contact points. A node that is in that list therefore adopts
+ * its spelling, and any other node uses the normalized form.
  */
 final class AdvertisedHost {
     private AdvertisedHost() {}
 
-    /** The host to be known by; {@code knownContacts} are the contact points that are known already. */
+    /** Returns the host to advertise, given the contact points that are known at startup. */
     static String choose(NodeSettings.Address address, Collection<ContactPoint> knownContacts) {
         HostName host = HostName.of(address.host());
         return knownContacts.stream()
@@ -24,7 +25,10 @@ final class AdvertisedHost {
                         .host());
     }
 
-    /** All addresses of a machine are no name, but its loopback address fits where others look for it there. */
+    /**
+     * A wildcard address cannot be advertised, but it matches a loopback contact point, because the node listens there
+     * too.
+     */
     private static boolean refersToSameHost(HostName host, HostName contactHost) {
         return host.isSameAs(contactHost) || (host.isWildcard() && contactHost.isLoopback());
     }

@@ -13,9 +13,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** Finds what was set and does nothing, or not what it seems to do: a sentence each, as the node starts all the same. */
+/**
+ * Finds settings that have no effect, or not the effect that they appear to have. Each finding is returned as a
+ * warning, because the node can still start.
+ */
 public final class ConfigWarnings {
-    /** Settings of Pekko that a node sets itself, and ours in their place. */
+    /** Maps each Pekko setting that the node overrides to the Muster setting to use instead. */
     private static final SortedMap<String, String> MUSTER_KEY_BY_PEKKO_KEY = new TreeMap<>(Map.of(
             "pekko.remote.artery.canonical.hostname", "muster.host",
             "pekko.remote.artery.canonical.port", "muster.port",
@@ -28,13 +31,16 @@ public final class ConfigWarnings {
             "pekko.persistence.journal.plugin", "muster.store",
             "pekko.persistence.snapshot-store.plugin", "muster.store"));
 
-    /** System properties that the launcher, the test kit and the like read, and no node. */
+    /** System properties that are read by the launcher, the test kit and other tools, not by the node. */
     private static final Pattern TOOL_PROPERTIES =
             Pattern.compile("muster\\.((demo|test|testkit|bench|simulation)\\..*|cassandra\\.jars)");
 
     private ConfigWarnings() {}
 
-    /** Looks through what a node starts with. */
+    /**
+     * Returns warnings about unused discovery settings, web names that can never match, and a wildcard as the
+     * advertised host.
+     */
     public static List<String> forSettings(NodeSettings settings) {
         List<String> warnings = new ArrayList<>();
         NodeSettings.Discovery discovery = settings.network().discovery();
@@ -61,7 +67,10 @@ public final class ConfigWarnings {
         return warnings;
     }
 
-    /** Looks for variables that only seem to be {@code known} ones: names in lower case, with other separators, or with an invisible character. */
+    /**
+     * Returns a warning for each variable that differs from a {@code known} one only in case, separators or invisible
+     * characters.
+     */
     static List<String> forMisspelledVariables(Map<String, String> environment, Set<String> known) {
         Map<String, String> knownByLetters = new TreeMap<>();
         known.forEach(name -> knownByLetters.put(DriverVariables.normalizeName(name), name));
@@ -77,7 +86,10 @@ public final class ConfigWarnings {
         return warnings;
     }
 
-    /** Looks among the outermost keys of a configuration for those that only seem to be ours. */
+    /**
+     * Returns a warning for each top-level configuration key that looks like a Muster setting but is not one, such as
+     * {@code MUSTER_PORT}.
+     */
     public static List<String> forMisspelledRootKeys(Set<String> rootKeys) {
         return rootKeys.stream()
                 .filter(key -> !key.equals("muster")
@@ -91,10 +103,11 @@ public final class ConfigWarnings {
     }
 
     /**
-     * Looks among the names of system properties for those below {@code muster} that are no settings. They cannot stop the start, as an application
-     * may have such properties of its own.
+     * Returns a warning for each system property under {@code muster} that matches no setting. Such a property does not
+     * fail the start, because it may belong to the application.
      *
-     * @param builderKeys the keys that the builder sets; Spring Boot gives it those of properties that are spelt in its way
+     * @param builderKeys the keys that the builder sets; these include properties in a relaxed spelling that Spring
+     *     Boot has already bound
      */
     public static List<String> forUnknownSystemProperties(Set<String> properties, Set<String> builderKeys) {
         List<String> musterProperties = properties.stream()
@@ -117,9 +130,9 @@ public final class ConfigWarnings {
         return key.toLowerCase(Locale.ROOT).replaceAll("[^a-z.]", "");
     }
 
-    /** Looks for settings of Pekko that say something else than what the node runs with. */
+    /** Returns a warning for each Pekko setting whose configured value the node has overridden. */
     public static List<String> forOverriddenPekkoSettings(Config application, Config effective) {
-        Config configured = application.resolveWith(effective); // a file may refer to what stands elsewhere
+        Config configured = application.resolveWith(effective); // application.conf may refer to keys from other sources
         return MUSTER_KEY_BY_PEKKO_KEY.entrySet().stream()
                 .filter(entry -> configured.hasPath(entry.getKey())
                         && !valueAsString(configured, entry.getKey()).equals(valueAsString(effective, entry.getKey())))

@@ -6,14 +6,15 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
 /**
- * The folder of the journal. Earlier releases took its setting to the letter, with quotes, a line end or {@code ~} in it: where a journal
- * has come to be that way, it is still used.
+ * The directory of the SQLite journal. Earlier releases used the value of {@code muster.data} literally, including
+ * quotes, a line break or a leading {@code ~}. If a journal exists under such a literal path, it remains in use.
  *
- * @param path of the folder
- * @param warning how to move such a journal to where the setting says; empty if there is none
+ * @param path the directory to use
+ * @param warning instructions for moving a journal from the literal path to the intended one; empty if there is nothing
+ *     to move
  */
 record DataDirectory(String path, String warning) {
-    /** The folder that {@code rawValue} stands for, or {@code defaultPath} if it says nothing. */
+    /** Resolves the raw value of {@code muster.data}. A blank value means {@code defaultPath}. */
     static DataDirectory resolve(String rawValue, String defaultPath) {
         String text = SettingParser.parsePath(rawValue);
         String intendedPath = text.isEmpty() ? defaultPath : text;

@@ -19,11 +19,12 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Reads the settings of Muster and of the Cassandra driver from environment variables. Each such variable takes effect, stops the start, or is named in
- * a warning. Warnings never contain a value, which may be a password.
+ * Reads the settings of Muster and of the Cassandra driver from environment variables. Each such variable takes effect,
+ * stops the start, or is named in a warning. Warnings never contain a value, which may be a password.
  *
- * <p>Spring Boot reads variables itself, in more spellings, and passes their values to the builder. The starter marks those values with an origin that
- * begins with {@value #ORIGIN}, so that they are not mistaken for settings that override a variable.
+ * <p>Spring Boot reads variables itself, in more spellings, and passes their values to the builder. The starter marks
+ * those values with an origin that begins with {@value #ORIGIN}, so that they are not mistaken for settings that
+ * override a variable.
  */
 final class EnvironmentSettings {
     private static final String ORIGIN = "environment variable";
@@ -34,7 +35,7 @@ final class EnvironmentSettings {
     private static final Set<String> LAUNCHER_VARIABLES =
             Set.of("MUSTER_HOME", "MUSTER_OPTS", "MUSTER_CASSANDRA_JAVA_HOME");
 
-    /** Kubernetes sets these in every pod if there is a service named muster or muster-something. */
+    /** Kubernetes sets these variables in every pod if a service is named {@code muster} or {@code muster-*}. */
     private static final Pattern SERVICE_VARIABLE =
             Pattern.compile("MUSTER_(.+_)?(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_.+)?)");
 
@@ -67,7 +68,9 @@ final class EnvironmentSettings {
         return values;
     }
 
-    /** Returns a warning for each variable that has no effect on {@code merged}, the resolved settings of all sources. */
+    /**
+     * Returns a warning for each variable that has no effect on {@code merged}, the resolved settings of all sources.
+     */
     List<String> warnings(Config merged) {
         List<String> warnings = new ArrayList<>(unusedVariableWarnings);
         namesByKey.forEach((key, names) -> {
@@ -145,7 +148,10 @@ final class EnvironmentSettings {
         return value.origin().description().startsWith(ORIGIN);
     }
 
-    /** True, for example, if {@code application.conf} refers to the variable. */
+    /**
+     * Returns whether the effective value equals that of the variables, as when {@code application.conf} refers to
+     * them.
+     */
     private boolean equalsVariables(ConfigValue value, List<String> names) {
         List<?> elements = value.unwrapped() instanceof List<?> list ? list : List.of(value.unwrapped());
         return elements.stream()

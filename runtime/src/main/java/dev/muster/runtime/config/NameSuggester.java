@@ -2,11 +2,11 @@ package dev.muster.runtime.config;
 
 import java.util.Collection;
 
-/** Finds the name that a mistyped one was probably meant to be. */
+/** Suggests the intended name for a misspelled one, for "did you mean" messages. */
 final class NameSuggester {
     private NameSuggester() {}
 
-    /** The candidate with the least edit distance to {@code name}, the first of several. */
+    /** Returns the candidate with the smallest edit distance to {@code name}. The first one wins a tie. */
     static String closestMatch(String name, Collection<String> candidates) {
         String closest = "";
         int minDistance = Integer.MAX_VALUE;
@@ -20,7 +20,7 @@ final class NameSuggester {
         return closest;
     }
 
-    /** Levenshtein's distance, one row at a time. */
+    /** Computes the Levenshtein distance, keeping only one row of the matrix. */
     static int editDistance(String a, String b) {
         int[] row = new int[b.length() + 1];
         for (int j = 0; j <= b.length(); j++) {

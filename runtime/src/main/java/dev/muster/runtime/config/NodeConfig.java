@@ -37,9 +37,12 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Turns the settings of a node into the configuration of its actor system. */
+/** Builds the Pekko configuration of a node's actor system from the node's settings. */
 public final class NodeConfig {
-    /** Also set by the builder, which wins over every file. */
+    /**
+     * The driver's settings are taken from the merged sources, because the builder also sets them and overrides every
+     * file.
+     */
     private static final String CASSANDRA_DRIVER = "datastax-java-driver";
 
     private static final String ROLES = "pekko.cluster.roles";
@@ -49,11 +52,12 @@ public final class NodeConfig {
     private NodeConfig() {}
 
     /**
-     * What the actor system runs with. What Muster depends on cannot be changed by {@code application}; the timings of the
-     * profile can.
+     * Builds the configuration. The application's configuration cannot override settings that Muster depends on, but it
+     * can override the timings of the profile.
      *
      * @param merged the settings of all sources
-     * @param protocol the protocol table, which must not contradict that of other nodes
+     * @param application the system properties and {@code application.conf}
+     * @param protocol the protocol table, which must be compatible with those of the other nodes
      */
     public static Config build(NodeSettings settings, Config merged, Config application, ProtocolTable protocol) {
         Map<String, Object> required = new LinkedHashMap<>(FIXED_SETTINGS);
@@ -67,7 +71,7 @@ public final class NodeConfig {
                 "pekko.remote.artery.canonical.hostname",
                 AdvertisedHost.choose(address, configuredContactPoints(settings, merged)));
         required.put("pekko.remote.artery.canonical.port", address.port());
-        // Pekko's own keys could listen at an address that nobody has checked.
+        // Always set the bind address, or Pekko's own keys could open an address that has not been validated.
         required.put("pekko.remote.artery.bind.hostname", address.bindHost());
         required.put("pekko.remote.artery.bind.port", address.bindPort());
         SortedSet<String> roles = new TreeSet<>(settings.roles());
@@ -91,7 +95,7 @@ public final class NodeConfig {
         }
         Config config = ConfigFactory.parseMap(required)
                 .withValue(CASSANDRA_DRIVER, merged.getValue(CASSANDRA_DRIVER))
-                .withFallback(application.withoutPath("muster")) // merged has it, as its readers want it
+                .withFallback(application.withoutPath("muster")) // merged has these keys in normalized form
                 .withFallback(loggerSettings(application, merged))
                 .withFallback(
                         ConfigFactory.parseMap(tunedDefaults(settings.profile().timings())))
@@ -102,7 +106,10 @@ public final class NodeConfig {
                 : withRoles(config, List.of(DirectConnections.BEHIND_PROXY_ROLE));
     }
 
-    /** Where others may have this node's address in writing. */
+    /**
+     * Returns the configured addresses that may include this node's own: the seeds or the discovery file, and the
+     * referee.
+     */
     private static Collection<ContactPoint> configuredContactPoints(NodeSettings settings, Config merged) {
         ContactPoint self = new ContactPoint(
                 "localhost", Math.max(1, settings.network().address().port()));
@@ -119,7 +126,7 @@ public final class NodeConfig {
         return contacts;
     }
 
-    /** The same for a node that hosts {@code types}, as it tells the other members by roles. */
+    /** Adds the roles that advertise to other members which entity types this node hosts. */
     public static Config withTypes(Config config, List<EntityType<?>> types) {
         return withRoles(config, TypeRoles.toRoles(types));
     }
@@ -130,18 +137,22 @@ public final class NodeConfig {
         return config.withValue(ROLES, ConfigValueFactory.fromIterable(roles));
     }
 
-    /** The same for a node that writes to {@code journalIdentity}: only nodes of one journal join each other. */
+    /**
+     * Adds the journal's identity, which the join check compares so that only nodes with the same journal form a
+     * cluster.
+     */
     public static Config withJournal(Config config, Hello.JournalIdentity journalIdentity) {
         return config.withValue(JoinCheck.JOURNAL_KEY, ConfigValueFactory.fromAnyRef(journalIdentity.id()));
     }
 
-    // Whoever joins is told the value of every key it names, except below the sensitive paths: there are passwords.
+    // Settings that the application cannot override. Pekko sends a joining node the value of every key that it
+    // requests, except under the sensitive paths, so those must cover all passwords.
     private static final Map<String, Object> FIXED_SETTINGS = Map.ofEntries(
             Map.entry("pekko.actor.provider", "cluster"),
             Map.entry("pekko.actor.allow-java-serialization", "off"),
             Map.entry("pekko.remote.artery.enabled", "on"),
             Map.entry("pekko.cluster.seed-nodes", List.of()),
-            // Members of earlier releases know these two by their former names, and compare them.
+            // These two classes keep their former names, because members of earlier releases compare them on join.
             Map.entry(
                     "pekko.cluster.failure-detector.implementation-class",
                     "dev.muster.membership.internal.SwimFailureDetector"),
@@ -172,10 +183,14 @@ public final class NodeConfig {
                 path + ".state");
     }
 
-    /** Pekko adds its own logger to any others unless it is told not to. Who names some means those beside it. */
+    /**
+     * Installs {@link PekkoLog} unless the application configures {@code pekko.loggers}. Pekko adds its own SLF4J
+     * logger unless {@code pekko.use-slf4j} is off, and an application that lists loggers expects them in addition to
+     * that one.
+     */
     private static Config loggerSettings(Config application, Config merged) {
         String key = "pekko.loggers";
-        // The file may take them from elsewhere in it, or from the environment.
+        // Resolve first, because the value may be a substitution from another key or from the environment.
         Config configured = application.withFallback(merged.withoutPath(key)).resolve();
         return configured.hasPath(key)
                 ? ConfigFactory.empty()
@@ -197,16 +212,16 @@ public final class NodeConfig {
         values.put("pekko.cluster.sharding.retry-interval", "500 ms");
         values.put("pekko.cluster.sharding.rebalance-interval", "1 s");
         values.put("pekko.cluster.sharding.coordinator-failure-backoff", "1 s");
-        // All members store where shards are. One that has just left never answers, and messages wait until the
-        // coordinator asks again.
+        // Shard allocations are replicated to all members. A member that has just left never replies, and messages wait
+        // until the coordinator retries, so keep these timeouts short.
         values.put("pekko.cluster.sharding.updating-state-timeout", "1 s");
         values.put("pekko.cluster.sharding.waiting-for-state-timeout", "1 s");
         values.put("pekko.coordinated-shutdown.phases.service-unbind.timeout", formatMillis(PreShutdownHooks.TIMEOUT));
         values.put("pekko.remote.artery.ssl.ssl-engine-provider", PeerCertificates.class.getName());
         values.put("pekko.logging-filter", "org.apache.pekko.event.slf4j.Slf4jLoggingFilter");
         values.put("pekko.loglevel", "INFO");
-        // Each of these loads a part of the JDK, for a tenth of what a node needs to start; who uses them turns them
-        // on.
+        // Each of these features loads JDK classes that cost about a tenth of the startup time. Applications that need
+        // them can turn them on.
         values.put("pekko.java-flight-recorder.enabled", "off");
         values.put("pekko.cluster.jmx.enabled", "off");
         return values;
@@ -216,7 +231,7 @@ public final class NodeConfig {
         String engine = "pekko.remote.artery.ssl.config-ssl-engine.";
         String password = tls.password().get();
         return Map.of(
-                "muster.tls.certificate", // Pekko has no key for it
+                "muster.tls.certificate", // Pekko has no key for a separate certificate file
                 tls.certificate() == null ? "" : tls.certificate().toString(),
                 engine + "key-store",
                 tls.keyStore().toString(),

@@ -4,16 +4,19 @@ import com.typesafe.config.Config;
 import java.util.List;
 import java.util.Locale;
 
-/** Checks what Pekko reads of a journal and a snapshot store when an entity first needs them, as the start would seem well until then. */
+/**
+ * Validates the settings of the journal and snapshot plugins at startup. Pekko reads them only when an entity first
+ * needs the plugin, so a misconfigured node would otherwise appear to start normally.
+ */
 public final class PersistencePluginCheck {
     private static final List<String> REPLAY_FILTER_MODES = List.of("fail", "warn", "repair-by-discard-old", "off");
 
     private PersistencePluginCheck() {}
 
     /**
-     * Checks the plug-ins that {@code config}, the configuration of an actor system, names.
+     * Validates the plugins that an actor system's configuration selects.
      *
-     * @throws IllegalArgumentException if one cannot work; names the key
+     * @throws IllegalArgumentException if a plugin cannot work; the message names the key
      */
     public static void check(Config config) {
         String journal = config.getString("pekko.persistence.journal.plugin");

@@ -12,14 +12,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Values as people write them, in any source of settings: brought into the form that the configuration library reads, or refused. What
- * it reads already keeps its text, as members compare some settings by that.
+ * Parses setting values leniently, from any source, and normalizes them into the syntax of the configuration library. A
+ * value that the library already accepts keeps its exact text, because members compare some settings as strings when
+ * they join.
  */
 final class SettingParser {
     private static final String BLANK = "[\\s\\p{Z}\\p{Cf}]+";
     private static final Pattern SURROUNDING_BLANKS = Pattern.compile("^" + BLANK + "|" + BLANK + "$");
     private static final Pattern QUOTED = Pattern.compile("\"([^\"]*)\"|'([^']*)'|\\u201C([^\\u201D]*)\\u201D");
-    /** A list as JSON has it; an IPv6 address is none. */
+    /** Matches a list in JSON-style brackets, but not a bracketed IPv6 address. */
     private static final Pattern BRACKETED_LIST = Pattern.compile("\\[(?![0-9A-Fa-f:.]+])(.*)]", Pattern.DOTALL);
 
     private static final Pattern DURATION = Pattern.compile("([0-9]+(?:\\.[0-9]+)?\\s*)([a-zA-Z]*)");
@@ -54,9 +55,9 @@ final class SettingParser {
     private SettingParser() {}
 
     /**
-     * What {@code rawValue} says to a setting, whose default tells what it takes.
+     * Parses a raw value as the type of the setting's default.
      *
-     * @throws IllegalArgumentException if that is not clear; the message goes on from the key
+     * @throws IllegalArgumentException if the value is invalid; the message is phrased to follow the key
      */
     static Object parse(ConfigValue defaultValue, Object rawValue) {
         if (defaultValue.valueType() == ConfigValueType.LIST) {
@@ -66,8 +67,8 @@ final class SettingParser {
         } else if (rawValue instanceof List<?>) {
             throw new IllegalArgumentException("must be one value, was the list " + rawValue);
         }
-        String defaultText =
-                defaultValue.atKey("default").getString("default"); // as it is written, so 6.0 takes fractions
+        // the default as written, so that 6.0 allows fractions
+        String defaultText = defaultValue.atKey("default").getString("default");
         if (defaultValue.valueType() == ConfigValueType.BOOLEAN || BOOLEAN_WORDS.contains(defaultText)) {
             return parseBoolean(parseSingleLine(rawValue));
         } else if (defaultValue.valueType() == ConfigValueType.NUMBER) {
@@ -78,7 +79,7 @@ final class SettingParser {
         return rawValue instanceof String ? parseSingleLine(rawValue) : rawValue;
     }
 
-    /** Without the blanks, the quotes and the line end that a file or a shell has left around it. */
+    /** Removes the whitespace, quotes and line breaks that a file or a shell has left around a value. */
     static String trimAndUnquote(Object rawValue) {
         String trimmed = SURROUNDING_BLANKS.matcher(String.valueOf(rawValue)).replaceAll("");
         Matcher quoted = QUOTED.matcher(trimmed);
@@ -89,7 +90,7 @@ final class SettingParser {
                 : trimmed;
     }
 
-    /** A path, where {@code ~} is the home folder as in a shell. */
+    /** Parses a path, expanding a leading {@code ~} to the home directory. */
     static String parsePath(String rawValue) {
         String text = parseSingleLine(rawValue);
         return text.equals("~") || text.startsWith("~/") ? System.getProperty("user.home") + text.substring(1) : text;

@@ -28,7 +28,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** Puts the sources of settings on top of each other, refuses keys that nobody reads, and makes the values typed. */
+/**
+ * Merges the sources of a node's settings, rejects unknown keys, normalizes the values and converts them into
+ * {@link NodeSettings}.
+ */
 public final class SettingsReader {
     private static final Logger LOG = OneLineLogger.of(SettingsReader.class);
     private static final String ROOT = "muster";
@@ -41,19 +44,19 @@ public final class SettingsReader {
             ROOT + ".tls.certificate");
 
     private final Config reference;
-    /** Every key with its default. */
     private final SortedMap<String, ConfigValue> defaultsByKey;
 
-    /** Knows the keys of {@code reference}, which holds every key with its default. */
+    /** Creates a reader that accepts the keys in {@code reference}, which must hold every key with its default. */
     public SettingsReader(Config reference) {
         this.reference = reference;
         this.defaultsByKey = collectDefaults(reference);
     }
 
-    /** A reader of the keys of all modules on the class path. */
+    /** Creates a reader for the keys in the {@code reference.conf} files of all modules on the class path. */
     public static SettingsReader fromClassPath() {
         Config reference = ConfigFactory.defaultReference();
-        // That has the system properties on top, in which a list is a text. Only its default tells that it is a list.
+        // defaultReference() overlays the system properties, where a list is just a string. Restore the defaults of
+        // lists, because only the default shows that a key takes a list.
         if (ConfigFactory.systemProperties().hasPath(ROOT)) {
             Config defaults = ConfigFactory.defaultReferenceUnresolved()
                     .withFallback(reference)
@@ -67,9 +70,9 @@ public final class SettingsReader {
         return new SettingsReader(reference);
     }
 
-    /** The keys that exist, without those that only a system property has. */
+    /** Returns the keys that {@code reference.conf} defines, excluding keys that exist only as system properties. */
     static Set<String> knownKeys() {
-        Config others = ConfigFactory.systemProperties().withoutPath(ROOT); // a library's defaults may name them
+        Config others = ConfigFactory.systemProperties().withoutPath(ROOT); // a library's defaults may refer to them
         return collectDefaults(ConfigFactory.defaultReferenceUnresolved()
                         .withFallback(others)
                         .resolve())
@@ -77,16 +80,19 @@ public final class SettingsReader {
     }
 
     /**
-     * All sources as one configuration, the first that knows a key wins.
+     * Merges all sources into one resolved configuration. Earlier arguments take precedence.
      *
-     * @throws IllegalArgumentException if a source holds a key that does not exist, and names the nearest that does; or if a value is not
-     *     what its key takes
+     * @throws IllegalArgumentException if a source has an unknown key, in which case the message suggests the closest
+     *     known one, or if a value has the wrong type
      */
     public Config merge(Config builder, Config application, Map<String, String> environment) {
         return merge(builder, application, environment, LOG::warn);
     }
 
-    /** Like {@link #merge(Config, Config, Map)}, but passes the warnings about environment variables to {@code warnings} instead of the log. */
+    /**
+     * Like {@link #merge(Config, Config, Map)}, but passes the warnings about environment variables to {@code warnings}
+     * instead of the log.
+     */
     Config merge(Config builder, Config application, Map<String, String> environment, Consumer<String> warnings) {
         requireKnownKeys(builder);
         requireKnownKeys(application);
@@ -102,7 +108,7 @@ public final class SettingsReader {
         return normalizeValues(merged);
     }
 
-    /** Failure detection and downing have the profile of the node unless told otherwise. */
+    /** Returns the defaults, in which the profiles of failure detection and downing follow {@code muster.profile}. */
     private Config defaultsFor(Config configured) {
         String profile = SettingParser.trimAndUnquote(
                 configured.withFallback(reference).resolve().getString("muster.profile"));
@@ -112,7 +118,10 @@ public final class SettingsReader {
                 .withValue("muster.downing.profile", profileValue);
     }
 
-    /** The same with every value of ours as its reader wants it, whoever that is. */
+    /**
+     * Normalizes every value under {@code muster}, so that any module can read it with the ordinary {@link Config}
+     * getters.
+     */
     private Config normalizeValues(Config merged) {
         Config normalized = merged;
         for (Map.Entry<String, ConfigValue> setting :
@@ -133,7 +142,7 @@ public final class SettingsReader {
         ConfigValue defaultValue = defaultsByKey.get(key);
         Object rawValue = value.unwrapped();
         if (defaultValue == null || defaultValue.equals(value) || key.contains("dispatcher.")) {
-            return rawValue; // Pekko's thread pools take words for numbers
+            return rawValue; // Pekko's dispatcher settings accept words in place of numbers
         }
         try {
             if (key.equals(DATA)) {
@@ -157,7 +166,7 @@ public final class SettingsReader {
     }
 
     /**
-     * The node's own settings.
+     * Converts a merged configuration into the node's settings.
      *
      * @throws IllegalArgumentException if a value has the wrong type or is out of range
      */
@@ -165,8 +174,8 @@ public final class SettingsReader {
         try {
             Config muster = merged.getConfig(ROOT);
             requireJournalFileUnset(muster.getString("persistence.sqlite.file"));
-            MessageRoles.limitRole(merged); // which checks muster.largest-message
-            ReplyRetentionReader.read(merged); // which checks muster.once
+            MessageRoles.limitRole(merged); // validates muster.largest-message
+            ReplyRetentionReader.read(merged); // validates muster.once
             BlockingLimits.read(merged);
             return new NodeSettings(
                     muster.getString("cluster-name"),
@@ -225,7 +234,10 @@ public final class SettingsReader {
         }
     }
 
-    /** Whether a failed start shall show its stack trace. Asked when settings are at fault, so nothing else must matter. */
+    /**
+     * Returns whether a failed start should print its stack trace. The start may have failed because of invalid
+     * settings, so this method reads only that one key and returns false on any error.
+     */
     public static boolean isStacktraceEnabled(Config application, Map<String, String> environment) {
         String key = ROOT + ".stacktrace";
         Map<String, String> fallback = Map.of(key, environment.getOrDefault(toVariableName(key), "false"));
@@ -242,7 +254,10 @@ public final class SettingsReader {
         }
     }
 
-    /** Says which key is at fault: the library names it without our root and behind the place it was found. */
+    /**
+     * Rewrites a message of the configuration library so that it starts with the full key. The library starts with the
+     * origin and omits the {@code muster} prefix.
+     */
     private static String describe(ConfigException e) {
         String message = String.valueOf(e.getMessage());
         String origin = e.origin() == null ? "" : e.origin().description() + ": ";
@@ -251,7 +266,7 @@ public final class SettingsReader {
                 + (origin.isEmpty() ? "" : ", in " + e.origin().description());
     }
 
-    /** The constant that a setting names, in capitals or not. */
+    /** Returns the enum constant that a setting names, ignoring case. */
     private static <E extends Enum<E>> E readEnum(E[] constants, Config muster, String key) {
         String name = muster.getString(key);
         List<String> names = Arrays.stream(constants)
@@ -307,7 +322,8 @@ public final class SettingsReader {
 
     private static SortedMap<String, ConfigValue> collectDefaults(Config reference) {
         SortedMap<String, ConfigValue> known = flattenMusterSettings(reference);
-        // Pekko adds these to every journal and snapshot store, so they are settings of ours too.
+        // Pekko applies these fallback settings to every journal and snapshot plugin, so they are valid keys under
+        // Muster's plugins too.
         for (String plugin : List.of("journal", "snapshot")) {
             String fallback =
                     "pekko.persistence." + (plugin.equals("journal") ? plugin : "snapshot-store") + "-plugin-fallback";

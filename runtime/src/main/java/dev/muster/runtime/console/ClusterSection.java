@@ -15,15 +15,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * This node and the members that it sees.
+ * The console section about this node and the members that it sees.
  *
- * @param at when this was seen, in milliseconds since 1970
- * @param tickMillis the same by a clock that never goes back, and that means something only within one {@code run}
- * @param run tells this process from others at the same address
- * @param faults what {@code /ready} tells everybody
- * @param latencies of the asks from this node, by entity type; here, as they are timed only while somebody asks often
- * @param members at most {@value #MAX_MEMBERS}, those that are not well first
- * @param decisions the last {@value #MAX_DECISIONS}, the oldest first
+ * @param at when the data was captured, in epoch milliseconds
+ * @param tickMillis the same moment on a monotonic clock; comparable only within one {@code run}
+ * @param run identifies this process among those that have used the same address
+ * @param faults the failing readiness checks, which {@code /ready} also shows without a token
+ * @param latencies the latencies of asks from this node, by entity type; they are in this frequently refreshed section
+ *     because asks are timed only while the latencies are polled often
+ * @param members at most {@value #MAX_MEMBERS} members; if there are more, this node and the unhealthy ones come first
+ * @param decisions the last {@value #MAX_DECISIONS} downing decisions, oldest first
  */
 record ClusterSection(
         long at,
@@ -41,10 +42,9 @@ record ClusterSection(
     static final int MAX_MEMBERS = 50;
     static final int MAX_DECISIONS = 10;
 
-    /** How this node is. */
     record Self(String address, boolean hasLease, int localHealth, boolean isolated) {}
 
-    /** What there is now; {@code writes} and {@code errors} since the start. */
+    /** Current totals. {@code writes} and {@code errors} are cumulative since the node started. */
     record Totals(int members, long reachable, long entities, long held, long writes, long errors) {}
 
     record AskLatency(double medianMillis, double p99Millis) {}

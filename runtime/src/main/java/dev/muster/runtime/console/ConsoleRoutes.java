@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** The paths below {@code /console}: a page that only reads, and its figures. Nothing is read or counted before somebody asks. */
+/**
+ * The HTTP routes under {@code /console}: a read-only page and the data behind it. No data is collected until a client
+ * requests it.
+ */
 public final class ConsoleRoutes {
     private static final String JAVASCRIPT_TYPE = "text/javascript; charset=utf-8";
     private static final Map<String, String> MEDIA_TYPE_BY_FILE = Map.of(
@@ -24,14 +27,17 @@ public final class ConsoleRoutes {
             "connection.js", JAVASCRIPT_TYPE,
             "icon.svg", "image/svg+xml");
 
-    /** Pages of the same site or of this machine may show the console in a frame: it has no button that changes anything. */
+    /**
+     * Pages from the same origin or from this machine may embed the console in a frame. That is safe because the
+     * console cannot change anything.
+     */
     private static final String CONTENT_SECURITY_POLICY =
             "default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'none'; "
                     + "frame-ancestors 'self' http://127.0.0.1:* http://localhost:*";
 
     private final ConsoleSnapshotCache snapshotCache;
 
-    /** For a node that may not have joined yet. */
+    /** Creates the routes. The node need not have joined yet. */
     public ConsoleRoutes(Node node, Sharding sharding, Crdts crdts, NodeLease lease, List<EntityType<?>> types) {
         int shards = node.settings().hosting().shards();
         ShardAllocationReader allocationReader = new ShardAllocationReader(node.system());
@@ -42,9 +48,8 @@ public final class ConsoleRoutes {
                 "presence", () -> PresenceSection.capture(crdts)));
     }
 
-    /** Adds the paths. */
     public void addTo(Routes routes) {
-        // No redirect from the one to the other, as only the browser knows under which prefix it has asked.
+        // Serve both paths without a redirect, because only the browser knows the prefix that a proxy may have added.
         routes.get("/console", request -> htmlResponse(readResource("index.html")));
         routes.get(
                 "/console/", request -> htmlResponse(readResource("index.html").replace("=\"console/", "=\"")));

@@ -1,14 +1,17 @@
 package dev.muster.runtime.console;
 
-/** A record that becomes one member of the console's JSON document. Each of its lists has a limit, whatever the size of the cluster. */
+/**
+ * One top-level section of the console's JSON document. Implementations are records whose component names are the JSON
+ * field names. Every list in a section is bounded, regardless of the size of the cluster.
+ */
 interface ConsoleSection {
-    /** Of a text that users have chosen, so many characters are shown. */
+    /** The number of characters to which user-supplied text is truncated. */
     int MAX_TEXT_LENGTH = 200;
 
-    /** The same for those who do not have the token. */
+    /** Returns a version of this section for clients without the token. */
     ConsoleSection withoutUserData();
 
-    /** The beginning of a text, if it is too long. */
+    /** Truncates text to {@link #MAX_TEXT_LENGTH} characters and an ellipsis, without splitting a surrogate pair. */
     static String truncate(String text) {
         if (text.length() <= MAX_TEXT_LENGTH) {
             return text;

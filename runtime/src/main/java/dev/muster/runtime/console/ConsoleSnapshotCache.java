@@ -11,7 +11,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The document that the console shows. It is made only when somebody asks, at most once a second, and once for all who watch. Thread safe. */
+/**
+ * Builds and caches the JSON document that the console shows. The document is built on demand, at most once per second,
+ * and is shared by all clients. Thread safe.
+ */
 final class ConsoleSnapshotCache {
     private static final long MIN_REFRESH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -19,10 +22,14 @@ final class ConsoleSnapshotCache {
     private @Nullable JsonVariants cached;
     private long cachedAtNanos;
 
-    /** One JSON value, without and with user data. */
+    /** One JSON value in two variants: without and with user data. */
     record JsonVariants(String redacted, String full) {}
 
-    /** @param sections how each member of the document is found, by its name */
+    /**
+     * Creates an empty cache.
+     *
+     * @param sections a supplier for each section of the document, by JSON field name
+     */
     ConsoleSnapshotCache(Map<String, Supplier<ConsoleSection>> sections) {
         sections.forEach((name, section) -> this.sections.put(
                 name,
@@ -51,7 +58,10 @@ final class ConsoleSnapshotCache {
         return new JsonVariants(redacted.equals(section) ? full : AdminJson.toJson(redacted), full);
     }
 
-    /** A virtual thread does not know its processor time, and neither does every JVM; then all time counts. */
+    /**
+     * Returns the CPU time of the current thread. Falls back to elapsed time on virtual threads and on JVMs that do not
+     * measure CPU time.
+     */
     private static long threadCpuTimeNanos() {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         long nanos = threads.isCurrentThreadCpuTimeSupported() ? threads.getCurrentThreadCpuTime() : -1;

@@ -6,14 +6,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value whose making takes one part in {@value #WALL_TIME_PER_CPU_TIME} of a core at most: what is expensive gets older, and costs no more. It is a token bucket,
- * so code that is slow only until it is compiled holds nothing up. Of the last two costs the lower counts, as loading classes would empty the
- * bucket. Not thread safe.
+ * Caches a value and refreshes it only as often as a budget of 1/{@value #WALL_TIME_PER_CPU_TIME} of a CPU core allows.
+ * An expensive value therefore becomes staler instead of costing more.
+ *
+ * <p>The budget is a token bucket, so code that is slow only until it is JIT-compiled does not delay refreshes. Each
+ * refresh is charged the lower of the last two measured costs, because class loading would otherwise empty the bucket.
+ * Not thread safe.
  */
 final class CpuBudgetedCache<T> {
     static final int WALL_TIME_PER_CPU_TIME = 1000;
 
-    /** The share of so much time can be saved up. */
+    /** The capacity of the bucket, as the wall-clock time whose budget can accumulate. */
     private static final long MAX_CREDIT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
     private final Supplier<T> loader;
@@ -22,7 +25,11 @@ final class CpuBudgetedCache<T> {
     private long lastCostNanos;
     private long nextRefreshNanos;
 
-    /** @param cpuTimeNanos the processor time of the calling thread */
+    /**
+     * Creates an empty cache.
+     *
+     * @param cpuTimeNanos supplies the CPU time that the calling thread has used
+     */
     CpuBudgetedCache(Supplier<T> loader, LongSupplier cpuTimeNanos) {
         this.loader = loader;
         this.cpuTimeNanos = cpuTimeNanos;

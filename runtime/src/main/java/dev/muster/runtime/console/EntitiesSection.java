@@ -9,14 +9,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the entities of this node do.
+ * The console section about the entities on this node.
  *
- * @param at when this was seen, in milliseconds since 1970
- * @param perSecond the messages that all of them get
- * @param rates of the {@value ShardsSection#MAX_TYPES} types that get most, by name
- * @param hot the {@value #MAX_HOT} hottest
- * @param handOffs the {@value #MAX_HAND_OFFS} that have lasted longest
- * @param handingOff how many there are
+ * @param at when the data was captured, in epoch milliseconds
+ * @param perSecond the total message rate of all entities
+ * @param rates the {@value ShardsSection#MAX_TYPES} busiest entity types, sorted by name
+ * @param hot the {@value #MAX_HOT} busiest entities
+ * @param handOffs the {@value #MAX_HAND_OFFS} longest-running hand-offs
+ * @param handingOff the total number of hand-offs in progress
  */
 record EntitiesSection(
         long at,
@@ -29,10 +29,10 @@ record EntitiesSection(
     static final int MAX_HOT = 8;
     static final int MAX_HAND_OFFS = 8;
 
-    /** A single message that happens to be sampled counts as 0.4 a second. */
+    /** Filters out sampling noise: a single sampled message is estimated as 0.4 messages per second. */
     private static final double MIN_HOT_PER_SECOND = 1;
 
-    /** The id is null without the token. */
+    /** A busy entity. The id is null for clients without the token. */
     record HotEntityRow(String type, @Nullable String id, double perSecond) {}
 
     static EntitiesSection capture(Sharding sharding, List<EntityType<?>> types) {

@@ -8,19 +8,24 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * Who is present, in the whole cluster.
+ * The console section about presence across the cluster.
  *
- * @param at when this was seen, in milliseconds since 1970
- * @param largest the {@value #MAX_TOPICS} topics with most sessions; none without the token
+ * @param at when the data was captured, in epoch milliseconds
+ * @param largest the {@value #MAX_TOPICS} topics with the most sessions; empty for clients without the token
  */
 record PresenceSection(long at, int topics, long sessions, List<TopicSummary> largest) implements ConsoleSection {
     static final int MAX_TOPICS = 6;
     static final int MAX_KEYS = 5;
 
-    /** To name any key of a topic, all its sessions are decoded. */
+    /** Bounds the cost of a topic, because listing any of its keys requires decoding all its sessions. */
     static final int MAX_DECODED_SESSIONS = 500;
 
-    /** @param keys the first {@value #MAX_KEYS}; none of a topic with more than {@value #MAX_DECODED_SESSIONS} sessions */
+    /**
+     * One presence topic.
+     *
+     * @param keys the first {@value #MAX_KEYS} keys; empty if the topic has more than {@value #MAX_DECODED_SESSIONS}
+     *     sessions
+     */
     record TopicSummary(String name, int sessions, List<String> keys, boolean hasMoreKeys) {}
 
     static PresenceSection capture(Crdts crdts) {

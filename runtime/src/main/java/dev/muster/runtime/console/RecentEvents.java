@@ -6,17 +6,20 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The end of the timeline.
+ * The most recent events of the node's timeline, as the console shows them.
  *
- * @param events the last {@value #MAX_EVENTS}, the oldest first
- * @param withheld how many of those are left out, as the application has recorded them
+ * @param events the last {@value #MAX_EVENTS} events, oldest first
+ * @param withheld how many of those are hidden because the application recorded them, so that they may contain user
+ *     data
  */
 record RecentEvents(List<EventLine> events, int withheld) {
     static final int MAX_EVENTS = 40;
 
     private static final String ADDRESS = "[\\w.:\\[\\]%-]+:\\d+";
 
-    /** An application may use the same kinds, so an event counts as the node's own only if it has the node's words, too. */
+    /**
+     * An application may record events of the same kinds, so an event counts as built in only if its text also matches.
+     */
     private static final Map<String, Pattern> BUILT_IN_PATTERN_BY_KIND = Map.of(
             "member",
             Pattern.compile(ADDRESS
@@ -26,7 +29,12 @@ record RecentEvents(List<EventLine> events, int withheld) {
             "downing",
             Pattern.compile(ADDRESS + " downed .*\\. It reached \\d+ of \\d+ members\\."));
 
-    /** @param at in milliseconds since 1970 */
+    /**
+     * One event.
+     *
+     * @param at when it was recorded, in epoch milliseconds
+     * @param own whether Muster recorded it, as opposed to the application
+     */
     record EventLine(long at, String text, boolean own) {}
 
     static RecentEvents of(List<Event> allEvents) {

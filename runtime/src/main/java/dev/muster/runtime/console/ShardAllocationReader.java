@@ -21,8 +21,10 @@ import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$State;
 import org.apache.pekko.pattern.Patterns;
 
 /**
- * This node's replica of the table in which the coordinator of an entity type keeps the owners of its shards. A node's own routes know only the
- * shards that it has sent to, and asking the members would cost each of them, and fail while one is cut off. Thread safe.
+ * Reads shard ownership from this node's replica of each shard coordinator's state.
+ *
+ * <p>The alternatives are worse: a node's routing table covers only the shards that it has sent to, and querying the
+ * members would load all of them and fail while one is unreachable. Thread safe.
  */
 final class ShardAllocationReader {
     private static final String REPLICATOR = "/system/sharding/replicator";
@@ -37,8 +39,9 @@ final class ShardAllocationReader {
     }
 
     /**
-     * How many shards each member owns, by type and address. Waits for {@value #MAX_WAIT_MILLIS} ms at most, and gives the answer before for one that
-     * is late. A type is left out if there was none yet, or if the application has given Pekko's sharding a role or another store.
+     * Returns the number of shards that each member owns, by entity type and address. Waits at most
+     * {@value #MAX_WAIT_MILLIS} ms, and uses the previous result for a type whose reply is late. A type is omitted if
+     * it has no result yet, or if the application has configured Pekko's sharding with a role or another state store.
      */
     Map<String, SortedMap<String, Integer>> readShardCounts(List<String> types) {
         Config sharding = system.settings().config().getConfig("pekko.cluster.sharding");

@@ -8,22 +8,24 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * Who owns how many shards, in the whole cluster.
+ * The console section about shard ownership across the cluster.
  *
- * @param at when this was seen, in milliseconds since 1970
- * @param shards how many each type has
- * @param types the first {@value #MAX_TYPES} by name
- * @param unlisted how many further types there are
+ * @param at when the data was captured, in epoch milliseconds
+ * @param shards the number of shards per entity type
+ * @param types the first {@value #MAX_TYPES} entity types in name order
+ * @param unlisted the number of further types
  */
 record ShardsSection(long at, int shards, List<TypeOwnership> types, int unlisted) implements ConsoleSection {
     static final int MAX_TYPES = 30;
     static final int MAX_OWNERS = 6;
 
     /**
-     * @param known whether this node could read the coordinator's table
-     * @param owners the {@value #MAX_OWNERS} that own most, by address
-     * @param otherOwners how many further members own some
-     * @param otherShards how many those own together
+     * The owners of the shards of one entity type.
+     *
+     * @param known whether this node could read the coordinator's state
+     * @param owners the {@value #MAX_OWNERS} members with the most shards, sorted by address
+     * @param otherOwners the number of further members that own shards
+     * @param otherShards the total number of shards on those further members
      */
     record TypeOwnership(String name, boolean known, List<Owner> owners, int otherOwners, int otherShards) {}
 

@@ -1,4 +1,4 @@
-/** What an operator sees of a node in a browser. */
+/** The read-only web console, which shows a node's view of the cluster in a browser. */
 @NullMarked
 package dev.muster.runtime.console;
 

@@ -18,7 +18,10 @@ import java.util.stream.IntStream;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 
-/** A consumer on a node that has started, with everything that its shares have in common. Thread safe. */
+/**
+ * The runtime state of one consumer on a started node: its thread pool, its target and its access to the event log. All
+ * of the consumer's shares (partitions) on the node use the same instance. Thread safe.
+ */
 final class AttachedConsumer<V> {
     private static final Duration VOTE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -45,7 +48,10 @@ final class AttachedConsumer<V> {
         node.system().classicSystem().registerOnTermination((Runnable) executor::shutdownNow);
     }
 
-    /** A share runs one task at a time, so the pool needs no bound of its own. Idle threads end after a minute. */
+    /**
+     * Creates an unbounded pool, which is safe because each share runs one task at a time. Idle threads exit after a
+     * minute.
+     */
     private static ExecutorService newExecutor(String name, ClassLoader classLoader) {
         AtomicInteger threadCount = new AtomicInteger();
         return Executors.newCachedThreadPool(task -> {
@@ -73,7 +79,7 @@ final class AttachedConsumer<V> {
         return eventLog;
     }
 
-    /** Returns the consumer's own threads, the only ones on which its user code runs. */
+    /** Returns the consumer's own thread pool. The consumer's user code never runs on any other thread. */
     Executor executor() {
         return executor;
     }
@@ -96,8 +102,8 @@ final class AttachedConsumer<V> {
         return stored.isGap() || sharding.isStoredEvent(stored.event());
     }
 
-    /** Decodes an event, which runs user code: its constructor and upcasts. */
-    @SuppressWarnings("unchecked") // An entity type with events V decodes nothing else.
+    /** Decodes a stored event. This runs user code, namely the event's constructor and its upcasts. */
+    @SuppressWarnings("unchecked") // An entity type with events of type V decodes only values of V.
     EntityEvent<V> decode(EntityEvent<Object> stored) {
         return stored.map(event -> (V) sharding.storedEvent(entityClass, event));
     }
@@ -117,7 +123,10 @@ final class AttachedConsumer<V> {
         return true;
     }
 
-    /** Collects the votes of all shares, or just the first one that names a layout. */
+    /**
+     * Asks all shares for their vote in the {@link LayoutElection}. Completes early, with a single vote, as soon as one
+     * share reports a layout.
+     */
     CompletionStage<List<Vote>> collectVotes() {
         CompletableFuture<List<Vote>> result = new CompletableFuture<>();
         List<CompletableFuture<Vote>> votes = shareIds().stream()

@@ -9,11 +9,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The boundary around user code while a batch is handled. Through it a share stops the batch between two events, sees
- * which event is in progress, and ends a call that takes too long. Thread safe.
+ * Supervises the user code that runs while a batch is handled. A share uses it to stop the batch between two events, to
+ * find out which event is in progress, and to abort a call that takes too long. Thread safe.
  */
 final class BatchControl {
-    /** User code without a result. */
+    /** User code that returns no result. */
     @FunctionalInterface
     interface Action {
         void run() throws Exception;
@@ -30,7 +30,7 @@ final class BatchControl {
         this.shouldStop = shouldStop;
     }
 
-    /** Returns whether no further event may be started. */
+    /** Returns whether the batch must stop before its next event. */
     boolean shouldStop() {
         return shouldStop.getAsBoolean();
     }
@@ -44,7 +44,7 @@ final class BatchControl {
         return currentEvent;
     }
 
-    /** Runs user code so that {@link #abortWithTimeout} can interrupt it. */
+    /** Runs user code on the current thread in such a way that {@link #abortWithTimeout} can interrupt it. */
     <T> T callInterruptibly(Callable<T> userCode) throws Exception {
         setCallingThread(Thread.currentThread());
         try {
@@ -64,12 +64,17 @@ final class BatchControl {
         });
     }
 
-    /** Sets or removes an additional action of {@link #abortWithTimeout}. It runs on the share's thread and must not block. */
+    /**
+     * Sets or clears an additional action for {@link #abortWithTimeout} to run. The action runs on the share's thread
+     * and must not block.
+     */
     synchronized void setTimeoutHook(@Nullable Runnable hook) {
         timeoutHook = hook;
     }
 
-    /** Returns a future that completes with the user's stage, or earlier with {@link #abortWithTimeout}. */
+    /**
+     * Returns a future that completes with the user's stage, or fails earlier if {@link #abortWithTimeout} is called.
+     */
     CompletableFuture<?> makeAbortable(CompletionStage<?> stage) {
         CompletableFuture<Boolean> result = new CompletableFuture<>();
         synchronized (this) {
@@ -81,8 +86,9 @@ final class BatchControl {
     }
 
     /**
-     * Abandons the stage of the current event, or interrupts its function. A function that ignores the interrupt keeps
-     * the batch open, so that the event is never handled by two threads at once.
+     * Aborts the current event by abandoning its stage, or by interrupting its function if that is still running. A
+     * function that ignores the interrupt keeps the batch open, so that two threads never handle the same event at
+     * once.
      */
     void abortWithTimeout(TimeoutException reason) {
         CompletableFuture<?> abandoned;

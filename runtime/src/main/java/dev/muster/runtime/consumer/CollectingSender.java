@@ -8,9 +8,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 
-/** Collects the messages of one event. Thread safe, because the function may send from threads that it waits for. */
+/**
+ * A {@link Sender} that collects the messages that a consumer's function sends for one event. Thread safe, because the
+ * function may send from other threads and wait for them.
+ */
 final class CollectingSender<M> implements Sender {
-    /** Checks a message and converts it to the form in which it is collected. */
+    /** Validates a message and converts it to the form in which it is collected. */
     interface Converter<M> {
         <E extends Entity<E>> M convert(Class<E> type, String id, Request<E, ?> message);
     }
@@ -23,7 +26,7 @@ final class CollectingSender<M> implements Sender {
         this.converter = converter;
     }
 
-    /** Runs a consumer's function and returns what it has sent. */
+    /** Runs a consumer's function for one event and returns the messages that it sent. */
     static <V, M> List<M> collectMessages(
             BiConsumer<? super EntityEvent<V>, ? super Sender> function, EntityEvent<V> event, Converter<M> converter) {
         CollectingSender<M> sender = new CollectingSender<>(converter);

@@ -9,17 +9,16 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * A consumer as it was given to the node's builder.
+ * The definition of a consumer, as registered with the node's builder.
  *
- * @param name under which its offsets are stored
- * @param entityClass of the entities whose events it reads
- * @param targetFactory creates the target from a started node and the consumer's threads
+ * @param name the name under which the consumer's offsets are stored
+ * @param entityClass the entity class whose events the consumer reads
+ * @param targetFactory creates the target, given the started node and the consumer's thread pool
  */
 public record ConsumerDefinition<V>(
         String name, Class<?> entityClass, BiFunction<Node, Executor, ConsumerTarget<V>> targetFactory) {
     private static final String NAME_PATTERN = "[A-Za-z0-9_.-]{1,100}";
 
-    /** Checks the name. */
     public ConsumerDefinition {
         if (!name.matches(NAME_PATTERN)) {
             throw new IllegalArgumentException(

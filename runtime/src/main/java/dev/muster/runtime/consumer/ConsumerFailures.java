@@ -3,7 +3,7 @@ package dev.muster.runtime.consumer;
 import dev.muster.membership.wire.Unicode;
 import java.util.concurrent.CompletionException;
 
-/** Turns whatever user code has thrown into text that can be logged and sent to another node. */
+/** Converts exceptions thrown by a consumer's user code to text that can be logged and sent to another node. */
 final class ConsumerFailures {
     private static final int MAX_LENGTH = 1000;
 
@@ -16,7 +16,7 @@ final class ConsumerFailures {
     static String describe(Throwable failure) {
         try {
             return Unicode.abbreviate(unwrap(failure).toString(), MAX_LENGTH);
-        } catch (Throwable broken) { // The exception's own methods are user code too.
+        } catch (Throwable broken) { // The exception's own methods are user code too, and may throw.
             return failure.getClass().getName();
         }
     }

@@ -26,7 +26,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * One consumer under test, without a cluster. It gets the events that entities in {@link EntityKit}s have stored.
+ * Runs one consumer in a unit test, without a cluster. The kit feeds the consumer the events that entities in
+ * {@link EntityKit}s have stored.
  *
  * <pre>{@code
  * ConsumerKit<Order, Order.Placed> mails = ConsumerKit.of(Order.class, event -> mailer.send(event.key(), event.event()));
@@ -36,28 +37,35 @@ import java.util.function.Function;
  * assertThat(mailer.sent()).hasSize(1);
  * }</pre>
  *
- * <p>The function runs on the caller's thread, which waits up to a minute for each of its stages. Messages to entities are
- * checked as on a node, so one that cannot be encoded fails here too. Not thread safe.
+ * <p>The consumer's function runs on the calling thread, which waits up to one minute for each stage that the function
+ * returns. Messages to entities are validated as they are on a node, so a message that cannot be encoded fails here
+ * too. Not thread safe.
  *
- * @param <E> the entity class
- * @param <V> its events
+ * @param <E> the entity class whose events are consumed
+ * @param <V> the event type
  */
 public final class ConsumerKit<E extends Entity<E>, V> {
-    /** What a consumer has sent to an entity. */
+    /**
+     * A message that the consumer has sent to an entity.
+     *
+     * @param type the receiver's entity class
+     * @param id the receiver's entity id
+     * @param request the message itself
+     */
     public record Message(Class<?> type, String id, Request<?, ?> request) {}
 
-    /** A database may have served other kits before. */
+    /** The id is random because the database may already contain the offsets of other kits. */
     private final ShareId shareId = new ShareId("kit|" + UUID.randomUUID(), 0);
 
     private final List<EntityEvent<V>> eventLog = new ArrayList<>();
-    /** How many events of each entity the log has. */
+    /** The number of events in the simulated event log, by persistence id. */
     private final Map<String, Integer> eventCountsByEntity = new HashMap<>();
 
     private final List<Message> sent;
     private final ConsumerTarget<V> target;
     private EventOffset currentOffset = EventOffset.START;
 
-    /** Work for the caller's thread, which stands in for the consumer's own threads. */
+    /** Tasks for the calling thread, which replaces the consumer's thread pool. */
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
 
     private ConsumerKit(Function<Executor, ConsumerTarget<V>> targetFactory, List<Message> sent) {
@@ -65,7 +73,13 @@ public final class ConsumerKit<E extends Entity<E>, V> {
         this.sent = sent;
     }
 
-    /** One that sends messages to entities: see {@link #sent}. */
+    /**
+     * Creates a kit for a consumer that sends messages to entities. The messages are not delivered; inspect them with
+     * {@link #sent}. As on a node, the messages for an event are sent only once, even after {@link #restart}.
+     *
+     * @param type the entity class whose events are consumed
+     * @param function called for each event, with a {@link Sender} for its messages
+     */
     public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(
             Class<E> type, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
         List<Message> sent = new ArrayList<>();
@@ -80,12 +94,23 @@ public final class ConsumerKit<E extends Entity<E>, V> {
         return new ConsumerKit<>(executor -> new SequentialTarget<>(executor, eventHandler), sent);
     }
 
-    /** One that writes to an SQL database, with the transactions and tables that it has on a node. */
+    /**
+     * Creates a kit for a consumer that writes to an SQL database. It uses the same transactions and offset tables as
+     * on a node, and creates the tables if they are missing.
+     *
+     * @param type the entity class whose events are consumed
+     * @param database the data source and the writer, from {@link Sql#in}
+     */
     public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(Class<E> type, Sql<V> database) {
         return new ConsumerKit<>(executor -> new SqlTarget<>(executor, database), List.of());
     }
 
-    /** One that does anything else, at least once. */
+    /**
+     * Creates a kit for a general consumer, whose function is called at least once for each event.
+     *
+     * @param type the entity class whose events are consumed
+     * @param function handles one event; the event counts as handled when the returned stage completes normally
+     */
     public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(
             Class<E> type, Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
         return new ConsumerKit<>(
@@ -93,12 +118,15 @@ public final class ConsumerKit<E extends Entity<E>, V> {
     }
 
     /**
-     * Has the consumer handle what an entity has stored since it was read last. The events have the entity's virtual time of this call.
+     * Passes the events that an entity has stored since the last call to the consumer, and returns when all of them are
+     * handled. Each new event gets the entity's current virtual time as its timestamp.
      *
-     * @throws IllegalStateException when the function fails, with the key of the event and the cause; the next call tries that event again, as a node would
-     * @throws IllegalArgumentException when the entity has fewer events than before, as it was erased
+     * @param entityKit the kit of the entity whose events to read
+     * @throws IllegalStateException if the consumer fails. The exception contains the event's key and the cause, and
+     *     the next call retries that event, as a node would
+     * @throws IllegalArgumentException if the entity has fewer events than at the last call because it was erased
      */
-    @SuppressWarnings("unchecked") // an entity of the class E stores events V
+    @SuppressWarnings("unchecked") // An entity of class E stores only events of type V.
     public void read(EntityKit<E> entityKit) {
         String id = entityKit.persistenceId();
         List<Object> events = entityKit.events();
@@ -116,17 +144,21 @@ public final class ConsumerKit<E extends Entity<E>, V> {
     }
 
     /**
-     * The consumer's node dies before it has stored how far it has come, and another goes on. A consumer that is neither into entities nor into SQL
-     * gets every event again.
+     * Simulates a failover in which the consumer's node crashes before storing its offset and another node takes over.
+     * A general consumer handles every event again. For an entity consumer or an SQL consumer, no event takes effect
+     * twice.
      *
-     * @throws IllegalStateException when the function fails, with the cause
+     * @throws IllegalStateException if the consumer fails; the exception contains the cause
      */
     public void restart() {
         currentOffset = EventOffset.START;
         handlePendingEvents();
     }
 
-    /** All that the consumer has sent to entities so far, in order. */
+    /**
+     * Returns an immutable copy of all messages that the consumer has sent to entities so far, in order. The list is
+     * always empty for SQL consumers and general consumers.
+     */
     public List<Message> sent() {
         return List.copyOf(sent);
     }
@@ -163,7 +195,7 @@ public final class ConsumerKit<E extends Entity<E>, V> {
         }
     }
 
-    /** Runs the target's tasks on this thread until the stage completes. */
+    /** Runs the target's tasks on the current thread until the stage completes, and returns its result. */
     private <T> T runTasksUntilDone(CompletionStage<T> stage, BatchControl control) {
         CompletableFuture<T> result = stage.toCompletableFuture();
         CompletionStage<?> unused = result.whenComplete((value, failure) -> tasks.add(() -> {}));

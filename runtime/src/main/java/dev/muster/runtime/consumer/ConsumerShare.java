@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Runs one share of a consumer. As an entity it lives on one node at a time and stores its offset as its state. The
- * work itself is done by a {@link ShareReader} on the consumer's threads, which reports back through pipes.
+ * Runs one share (partition) of a consumer. The share is an entity, so it is active on one node at a time and stores
+ * its offset as its state. A {@link ShareReader} does the actual work on the consumer's threads, and its results are
+ * piped back to this entity.
  *
  * <pre>
  *   OPENING --&gt; READING --&gt; READY --&gt; HANDLING --&gt; READING ...
@@ -29,11 +30,11 @@ import org.slf4j.Logger;
  *      +--- BACKING_OFF &lt;--- any failure +
  * </pre>
  *
- * <p>A pause or a hand-off halts the reader after the event in progress and holds the share in {@code READY}, where it
- * knows its lag and handles nothing.
+ * <p>A pause or a shard hand-off halts the reader after the event in progress and holds the share in {@code READY}. In
+ * that phase the share has read its next batch, so it can report its lag, but it handles no events.
  *
- * <p>A failure stays in the report until a retry gets past its cause: the target opens, the failing event is handled,
- * or the log turns out to have nothing left to handle.
+ * <p>A failure stays in the status report until a retry gets past its cause: the target opens, the failing event is
+ * handled, or the event log turns out to have no more events to handle.
  */
 @Wire("muster-consumer")
 final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.OffsetState> implements Drainable {
@@ -42,9 +43,12 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
     private static final int MAX_BACKOFF_DOUBLINGS = 10;
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
-    /** One minute at the same step is reported as a failure. */
+    /** A step that takes this many report intervals (one minute) is reported as a failure. */
     private static final int REPORTS_UNTIL_OVERDUE = 6;
-    /** Five minutes at the same step end the attempt. The limit doubles each time, so slow work still finishes. */
+    /**
+     * A step that takes this many report intervals (five minutes) is aborted. The limit doubles with each timeout, so
+     * that slow work eventually finishes.
+     */
     private static final int REPORTS_UNTIL_TIMEOUT = 30;
 
     private static final String RETRY_TIMER = "try again";
@@ -61,10 +65,10 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     private record Failure(Phase phase, @Nullable String eventKey, String reason) {}
 
     /**
-     * What is stored.
+     * The stored state of a share.
      *
-     * @param offset up to where events are handled, unless the target keeps that itself
-     * @param run how often it was set back
+     * @param offset the offset up to which events are handled; not used if the target stores offsets itself
+     * @param run the run number, which starts at 1 and increases with every reset
      */
     @Wire("Progress")
     record OffsetState(String offset, long run, boolean isPaused) {
@@ -82,38 +86,44 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     }
 
     /**
-     * How it is doing.
+     * The status of a share.
      *
-     * @param waitingSince when the event was stored that is to be handled next; none if there is none
-     * @param failure why that failed last; none if it has not
+     * @param waitingSince the time at which the next unhandled event was stored; empty if there is none
+     * @param failure the reason why the share is stalled; empty if it is not
      */
     @Wire("Report")
     record StatusReport(boolean isPaused, Optional<Instant> waitingSince, Optional<String> failure) {
-        /** For how long the next event has waited. Clocks may differ. */
+        /**
+         * Returns how long the next unhandled event has been waiting. The result is never negative, even if another
+         * node's clock is ahead.
+         */
         Duration lagAt(Instant now) {
             Duration waited = Duration.between(waitingSince.orElse(now), now);
             return waited.isNegative() ? Duration.ZERO : waited;
         }
     }
 
-    /** Whatever is sent to a share. */
+    /**
+     * A request to a share. The class names of the requests are wire names and also appear in the {@code request} tag
+     * of metrics.
+     */
     sealed interface Command<R> extends Request<ConsumerShare, R> {}
 
-    /** Brings it into memory, where it stays. */
+    /** Activates the share. It then stays active, because its entity type is remembered. */
     record Wake() implements Command<Void> {}
 
-    /** Has it handle nothing more; see {@link Rest}. */
+    /** Pauses the share after the event in progress. Send {@link Rest} to wait for that event. */
     record Pause() implements Command<Void> {}
 
-    /** Is answered when nothing is being handled. */
+    /** Waits until the share is idle: the reply is sent once no event is in progress. */
     record Rest() implements Command<Void> {}
 
     record Resume() implements Command<Void> {}
 
-    /** Sets it back to the start, while it is paused and at rest. */
+    /** Resets the offset to the start of the log. The share must be paused and idle. */
     record SetBack() implements Command<Void> {}
 
-    /** Like {@link SetBack}, and gives the next run a number that all shares have in common. */
+    /** Resets the offset like {@link SetBack}, and also sets a run number that all shares have in common. */
     record StartRun(long run) implements Command<Void> {}
 
     record GetRun() implements Command<Long> {}
@@ -123,20 +133,22 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     /** Asks for the share's vote in the {@link LayoutElection}. */
     record GetVote() implements Command<Vote> {}
 
-    /** The offset to continue from is known. */
+    /** Reports that the reader has determined the offset to continue from. */
     record Opened(long attempt) implements Command<Void> {}
 
-    /** Events were read. */
+    /** Reports that the reader has read a batch of events. */
     record Read(long attempt, Instant firstStoredAt) implements Command<Void> {}
 
-    /** They were handled, or some. */
+    /** Reports that a batch has ended, with the new offset if it advanced and the reason if an event failed. */
     record Handled(long attempt, Optional<String> reached, Optional<String> failure) implements Command<Void> {}
 
-    /** The offset or the events could not be read. */
+    /** Reports that the reader failed to read the offset or the event log. */
     record Failed(long attempt, String reason) implements Command<Void> {}
 
+    /** Timer message that ends the backoff after a failure. */
     record TryAgain() implements Command<Void> {}
 
+    /** Periodic timer message that checks for a stall and publishes the status report. */
     record TellReport() implements Command<Void> {}
 
     private final Consumers consumers;
@@ -144,7 +156,10 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     private @Nullable AttachedConsumer<?> consumer;
     private @Nullable LayoutElection election;
     private @Nullable ShareReader<?> reader;
-    /** Identifies the current reader, so that pipes of earlier readers and earlier instances are ignored. */
+    /**
+     * Identifies the current reader, so that results piped by earlier readers or earlier instances of this entity are
+     * ignored.
+     */
     private long attempt;
 
     private Phase phase = Phase.BACKING_OFF;
@@ -152,10 +167,13 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     private int consecutiveFailures;
     private @Nullable Failure failure;
     private @Nullable Instant waitingSince;
-    /** The cause of the failure that is being piped back, for the log. Written by the consumer's threads. */
+    /**
+     * The exception behind the failure that is being piped back, kept so that its stack trace can be logged. Written by
+     * the consumer's threads.
+     */
     private final AtomicReference<@Nullable Throwable> pendingCause = new AtomicReference<>();
 
-    /** The event that was in progress at the last report. */
+    /** The key of the event that was in progress at the last report. */
     private @Nullable String lastSeenEventKey;
     /** Counts the reports since the phase or the event in progress last changed. */
     private int reportsWithoutProgress;
@@ -215,7 +233,10 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         consumers.onShareStopped(id());
     }
 
-    /** An earlier instance of this entity may have left an event in progress on this node. */
+    /**
+     * Returns whether no event is in progress, including one that an earlier instance of this entity started on this
+     * node.
+     */
     private boolean isIdle() {
         return phase != Phase.HANDLING && consumers.whenShareIdle(id()).isDone();
     }
@@ -327,7 +348,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         EntityEvent<?> next = requireReader().nextUnhandledEvent();
         if (handled.reached().isPresent()) {
             consecutiveFailures = 0;
-            // Only the last timeout can belong to the event at which the batch has failed.
+            // If the batch advanced and then failed, only the last timeout can belong to the failing event.
             timeoutCount = handled.failure().isPresent() ? Math.min(timeoutCount, 1) : 0;
             clearFailureFromPhase(Phase.HANDLING);
         }
@@ -364,7 +385,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         if (failure == null || !failure.reason().equals(reason)) {
             try {
                 LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason, thrown);
-            } catch (Throwable unprintable) { // Printing the exception calls its methods, which are user code.
+                // Logging the exception calls its methods, which are user code and may throw.
+            } catch (Throwable unprintable) {
                 LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason);
             }
         }
@@ -396,13 +418,16 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         reportsWithoutProgress = 0;
     }
 
-    /** Runs at every report, and notices steps that neither succeed nor fail. */
+    /**
+     * Detects a step that neither succeeds nor fails, logs it, and eventually aborts it. Runs once per report interval.
+     */
     private void checkForStall() {
         String key = eventKeyInProgress();
         reportsWithoutProgress = Objects.equals(key, lastSeenEventKey) ? reportsWithoutProgress + 1 : 0;
         lastSeenEventKey = key;
         if (phase == Phase.READING && reportsWithoutProgress > 1) {
-            // The log sends no signal when it is healthy and has no events, so a quiet interval stands in for one.
+            // A healthy event log without new events emits nothing, so a full interval without an error counts as
+            // recovery.
             clearFailureFromPhase(Phase.READING);
             clearFailureFromPhase(Phase.HANDLING);
             consecutiveFailures = 0;

@@ -10,9 +10,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The two tables that Muster keeps in the database of an SQL consumer: {@link ShareOffsets} and {@link HandledEvents}.
- * Earlier releases use the same tables, and the database user may not be allowed to alter them, so the schema is fixed.
- * All statements work unchanged on PostgreSQL, MySQL, MariaDB, H2 and SQLite.
+ * Creates and accesses the two tables that Muster keeps in the database of an SQL consumer. {@link ShareOffsets} and
+ * {@link HandledEvents} each manage the rows of one table.
+ *
+ * <p>The schema cannot change, because earlier releases use the same tables and the database user may not be allowed to
+ * alter them. All statements work unchanged on PostgreSQL, MySQL, MariaDB, H2 and SQLite.
  */
 final class ConsumerTables {
     private static final String CREATE_OFFSETS = "CREATE TABLE muster_consumer (consumer VARCHAR(210) NOT NULL,"
@@ -23,7 +25,7 @@ final class ConsumerTables {
     /** MySQL and MariaDB report text outside a column's character set with these codes and a generic SQL state. */
     private static final Set<Integer> MYSQL_CHARSET_ERRORS = Set.of(1267, 1366, 3988);
 
-    /** A text column and a number column of a query's result. */
+    /** One row of a query that selects a text column and a numeric column. */
     record Row(String text, long number) {}
 
     private final Connection connection;
@@ -52,7 +54,7 @@ final class ConsumerTables {
             connection.commit();
         } catch (SQLException failed) {
             connection.rollback();
-            if (!tableExists(table)) { // Otherwise another share has just created it.
+            if (!tableExists(table)) { // If the table exists now, another share created it concurrently.
                 throw failed;
             }
         }
@@ -69,8 +71,9 @@ final class ConsumerTables {
     }
 
     /**
-     * Returns the value of the {@code consumer} column: the consumer's name, or its hash if the database cannot store
-     * the letters of the entity type. Must be called before the transaction has written anything.
+     * Returns the key to use in the {@code consumer} column: the consumer's name and entity type, or their hash if the
+     * database's character set cannot store them. Call this before the transaction writes anything, because it may roll
+     * back.
      */
     String resolveConsumerKey(String consumer) throws SQLException {
         if (isPrintableAscii(consumer)) {
@@ -107,12 +110,15 @@ final class ConsumerTables {
         return query("SELECT consumer, share FROM muster_consumer WHERE consumer = ?", key);
     }
 
-    /** SQLite does not wait for the write lock in a transaction that has already read, so writes start a new one. */
+    /**
+     * Ends a read-only transaction before a write. SQLite does not wait for the write lock in a transaction that has
+     * already read.
+     */
     void endReadTransaction() throws SQLException {
         connection.rollback();
     }
 
-    /** Fails if the database's collation has matched the row of another consumer. */
+    /** Throws if the database's collation matched the row of a different consumer. */
     static void requireSameConsumer(String key, String foundKey) throws SQLException {
         if (!foundKey.equals(key)) {
             throw new SQLException("the database treats the consumers [" + key + "] and [" + foundKey
@@ -125,7 +131,10 @@ final class ConsumerTables {
         return text.chars().allMatch(character -> character >= ' ' && character <= '~');
     }
 
-    /** Returns whether a statement has failed because of its text, as opposed to a fault that a retry may overcome. */
+    /**
+     * Returns whether a statement failed because the database cannot store its text, as opposed to a transient fault
+     * that a retry may overcome.
+     */
     static boolean isUnstorableTextError(SQLException failure) {
         return hasSqlStateClass(failure, "22")
                 || (hasSqlStateClass(failure, "HY") && MYSQL_CHARSET_ERRORS.contains(failure.getErrorCode()));
@@ -136,7 +145,7 @@ final class ConsumerTables {
         return state != null && state.startsWith(prefix);
     }
 
-    /** Runs a query that selects a text and a number. */
+    /** Runs a query that selects a text column and a numeric column. */
     List<Row> query(String sql, Object... parameters) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             bindParameters(statement, parameters);

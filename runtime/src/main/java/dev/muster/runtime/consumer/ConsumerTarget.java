@@ -4,21 +4,28 @@ import dev.muster.persistence.EventOffset;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Where the events of a consumer go. All offsets are in their {@linkplain ShareLayout#toStoredOffset stored form}. Thread safe. */
+/**
+ * The destination of a consumer's events, such as an SQL database or a user function. All offsets are in their
+ * {@linkplain ShareLayout#toStoredOffset stored form}. Thread safe.
+ */
 interface ConsumerTarget<V> {
     /**
-     * The result of a batch. It can end early without a failure, and the remaining events are then offered again.
+     * The result of handling a batch. A batch can end early without a failure, in which case the remaining events are
+     * offered again.
      *
-     * @param handledCount how many events were handled
-     * @param newOffset the new offset; null if it has not changed
-     * @param failure why the next event could not be handled
+     * @param handledCount the number of events that were handled
+     * @param newOffset the new offset, or null if it has not changed
+     * @param failure the reason why the next event could not be handled, or null if no event failed
      */
     record BatchOutcome(
             int handledCount,
             @Nullable EventOffset newOffset,
             @Nullable Throwable failure) {}
 
-    /** Returns the offset to continue from, which is the share's own unless the target stores one. */
+    /**
+     * Returns the offset to continue from. This is the offset in the share's own state, unless the target stores
+     * offsets itself.
+     */
     CompletionStage<EventOffset> readStartOffset(ShareId shareId, EventOffset shareOffset, BatchControl control);
 
     /** Replaces {@link EventOffset#START} with the first offset of a layout, if the target stores offsets. */
@@ -27,6 +34,9 @@ interface ConsumerTarget<V> {
     /** Handles events in order until one fails or the batch must stop. The stage itself does not fail. */
     CompletionStage<BatchOutcome> handleBatch(EventBatch<V> batch);
 
-    /** Ends the current run of a paused consumer: afterwards nothing of it takes effect, and its offsets are gone. */
+    /**
+     * Ends the current run of a paused consumer. Once the stage completes, no event of that run can take effect
+     * anymore, and any offsets that the target stored are deleted.
+     */
     CompletionStage<?> endRun(String consumerKey);
 }

@@ -29,13 +29,16 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** The consumers of one node. Thread safe. */
+/**
+ * Manages the consumers of one node. It provides the entity types that run them, holds the readers of the shares that
+ * are active on this node, and aggregates the shares' status reports into metrics. Thread safe.
+ */
 public final class Consumers {
-    /** The role of a member that can run consumers whose shares are stripes of slices. */
+    /** The cluster role by which a member advertises support for the striped share layout. */
     public static final String STRIPES_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "consumer-stripes";
 
     private static final Logger LOG = OneLineLogger.of(Consumers.class);
-    /** A share that has said nothing for so long is not here any more. */
+    /** A report older than this is ignored, because its share is no longer on this node. */
     private static final Duration REPORT_EXPIRY = Duration.ofSeconds(30);
 
     private static final EntitySettings SHARE_SETTINGS =
@@ -45,9 +48,9 @@ public final class Consumers {
     private final Map<String, ShareReader<?>> readers = new ConcurrentHashMap<>();
     private final Map<String, TimestampedReport> reports = new ConcurrentHashMap<>();
     private final AtomicLong attemptCounter = new AtomicLong();
-    /** Those whose shares have come here in vain. */
+    /** The consumers that this node lacks although it was assigned one of their shares. Each is logged only once. */
     private final Set<String> loggedMissingConsumers = ConcurrentHashMap.newKeySet();
-    /** By their names; empty until there is a node. */
+    /** Empty until {@link #attach} is called. */
     private volatile Map<String, AttachedConsumer<?>> consumersByName = Map.of();
 
     private record TimestampedReport(ConsumerShare.StatusReport statusReport, long atNanos) {}
@@ -56,7 +59,7 @@ public final class Consumers {
         this.definitions = List.copyOf(definitions);
     }
 
-    /** The entities that consumers are made of; none if there are no consumers. */
+    /** Returns the internal entity types that run consumers, or an empty list if the node has no consumers. */
     public List<EntityType<?>> entityTypes() {
         return definitions.isEmpty()
                 ? List.of()
@@ -65,7 +68,10 @@ public final class Consumers {
                         EntityType.of(Forwarder.class, Forwarder::new));
     }
 
-    /** Connects the consumers to their node before it joins. Fails if the node lacks one of their entity types. */
+    /**
+     * Connects the consumers to their node before it joins the cluster. Throws if the node does not host the entity
+     * type of a consumer.
+     */
     public void attach(Node node, Sharding sharding) {
         Map<String, AttachedConsumer<?>> byName = new LinkedHashMap<>();
         for (ConsumerDefinition<?> definition : definitions) {
@@ -79,7 +85,10 @@ public final class Consumers {
         consumersByName = byName;
     }
 
-    /** Events that count elsewhere must not be replaced by others. */
+    /**
+     * Rejects an entity type with unfenced writes, because a stale writer could replace events that the consumer has
+     * already handled.
+     */
     static void requireFencedWrites(CassandraSettings cassandraSettings, String name, String typeName) {
         if (!cassandraSettings.isEachWriteFenced(typeName)) {
             throw new IllegalArgumentException("the consumer [" + name + "] cannot read the events of " + typeName
@@ -88,7 +97,10 @@ public final class Consumers {
         }
     }
 
-    /** Sees to it that all shares are at work somewhere. From then on they come by themselves wherever they are needed. */
+    /**
+     * Activates every share of every consumer. Shares are remembered entities, so afterward they restart automatically
+     * when their shard moves.
+     */
     public void activateShares(Node node) {
         consumersByName
                 .values()
@@ -106,9 +118,9 @@ public final class Consumers {
     }
 
     /**
-     * One of them.
+     * Returns the handle that controls the consumer with the given name.
      *
-     * @throws IllegalArgumentException if the node was not started with it
+     * @throws IllegalArgumentException if the node was started without that consumer
      */
     public EventConsumer getConsumer(Node node, String name) {
         AttachedConsumer<?> consumer = consumersByName.get(name);
@@ -128,7 +140,10 @@ public final class Consumers {
                 : null;
     }
 
-    /** Replaces the reader of a share. The new one waits for the work of the previous one. */
+    /**
+     * Closes the share's current reader and creates a new one, which starts only after the previous one has finished
+     * its work.
+     */
     ShareReader<?> replaceReader(
             AttachedConsumer<?> consumer,
             String shareId,
@@ -141,7 +156,7 @@ public final class Consumers {
         return reader;
     }
 
-    /** A share has come here whose consumer this node does not have. */
+    /** Logs, once per consumer, that a share was activated on this node although the node lacks its consumer. */
     void logMissingConsumer(String shareId) {
         String consumer = shareId.substring(0, shareId.lastIndexOf('|'));
         if (loggedMissingConsumers.add(consumer)) {
@@ -164,7 +179,10 @@ public final class Consumers {
         }
     }
 
-    /** Returns a future that completes when this node has finished the share's work, even that of earlier instances. */
+    /**
+     * Returns a future that completes when the share has no work in progress on this node, including work started by
+     * earlier instances of its entity.
+     */
     CompletableFuture<?> whenShareIdle(String shareId) {
         ShareReader<?> reader = readers.get(shareId);
         return reader == null
@@ -172,24 +190,22 @@ public final class Consumers {
                 : reader.whenIdle().toCompletableFuture();
     }
 
-    /** A share of this node says how it is doing. */
     void onShareReport(String shareId, ConsumerShare.StatusReport statusReport) {
         reports.put(shareId, new TimestampedReport(statusReport, System.nanoTime()));
     }
 
-    /** A share has left this node. */
     void onShareStopped(String shareId) {
         closeReader(shareId);
         reports.remove(shareId);
     }
 
-    /** For how many seconds the oldest event has waited that a share on this node is to handle, by consumer. */
+    /** Returns, for each consumer, how long the oldest unhandled event of its shares on this node has been waiting. */
     public SortedMap<String, Double> lagSecondsByConsumer() {
         Instant now = Instant.now();
         return aggregateReports(statusReport -> statusReport.lagAt(now).toMillis() / 1000.0, Math::max);
     }
 
-    /** How many shares on this node stand still because of a failure, by consumer. */
+    /** Returns, for each consumer, how many of its shares on this node are stalled by a failure. */
     public SortedMap<String, Double> failingSharesByConsumer() {
         return aggregateReports(statusReport -> statusReport.failure().isPresent() ? 1 : 0, Double::sum);
     }

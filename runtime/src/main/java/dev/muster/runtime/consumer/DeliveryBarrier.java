@@ -15,9 +15,14 @@ import java.util.function.Function;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
-/** Waits until every message that a paused consumer has sent to entities has been handled. */
+/**
+ * Waits until entities have handled every message that a paused consumer has sent to them. A reset needs this so that
+ * no message of the previous run arrives afterward.
+ */
 final class DeliveryBarrier {
-    /** Longer than a failover, after which a forwarder sends its messages again. */
+    /**
+     * How long to wait without progress. This is longer than a failover, after which a forwarder resends its messages.
+     */
     static final Duration MAX_STALL = Duration.ofSeconds(30);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -78,7 +83,7 @@ final class DeliveryBarrier {
         }
     }
 
-    /** A reader has one deadline for all its calls, so each step gets its own. */
+    /** Runs a query with a new store reader, because a reader has a single deadline for all of its calls. */
     private <T> T readFromStore(Function<UndeliveredMessages.StoreAccess, T> query) {
         ExtendedActorSystem system = (ExtendedActorSystem) node.system().classicSystem();
         try (StoreReader reader = node.settings().storage().store() == NodeSettings.Storage.Store.CASSANDRA

@@ -19,11 +19,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /**
- * Turns events into messages to other entities. One {@link Forwarder} per source entity stores the messages together
- * with the event's sequence number, so an event counts once however often the log repeats it.
+ * Turns a consumer's events into messages to other entities. There is one {@link Forwarder} per source entity. It
+ * stores the messages together with the event's sequence number, so each event takes effect once, even if the event log
+ * delivers it again.
  */
 final class EntityForwardingHandler<V> implements SequentialTarget.EventHandler<V> {
-    /** With the forwarder's ask timeout, this lasts about as long as the time limit of an event. */
+    /** Multiplied by the forwarder's ask timeout, this is about as long as the time limit for one event. */
     private static final int MAX_ATTEMPTS = 60;
 
     private final Node node;
@@ -44,7 +45,7 @@ final class EntityForwardingHandler<V> implements SequentialTarget.EventHandler<
                         batch.shareId().consumerKey() + "|" + event.persistenceId(),
                         NameShortener.MAX_ENTITY_ID_BYTES));
         Position position = new Position(batch.run(), event.sequenceNr());
-        if (event.isGap()) { // The deleted events may have been forwarded before.
+        if (event.isGap()) { // Skip the gap if the deleted events were already forwarded.
             return forwarder
                     .ask(new Reached())
                     .thenComposeAsync(
@@ -65,7 +66,10 @@ final class EntityForwardingHandler<V> implements SequentialTarget.EventHandler<
         return retryOnTimeout(() -> forwarder.ask(new Forward(position, messages)), MAX_ATTEMPTS);
     }
 
-    /** Runs on a later task than {@link #handle}, so it needs its own boundary around the user's function. */
+    /**
+     * Forwards the messages for a gap. This runs in a later task than {@link #handle}, so it must make the user's
+     * function interruptible again.
+     */
     private CompletionStage<?> forwardGap(
             BatchControl control, EntityRef<Forwarder> forwarder, Position position, EntityEvent<V> gap) {
         try {
@@ -76,8 +80,8 @@ final class EntityForwardingHandler<V> implements SequentialTarget.EventHandler<
     }
 
     /**
-     * Repeats an idempotent request after a timeout. Until its outcome is known the event has to stay in progress, or a
-     * reset could complete before the messages are stored.
+     * Sends an idempotent request and retries it after each timeout. The event must stay in progress until the outcome
+     * is certain; otherwise a reset could complete before the messages are stored.
      */
     static CompletionStage<Void> retryOnTimeout(Supplier<CompletionStage<Void>> request, int maxAttempts) {
         return request.get()

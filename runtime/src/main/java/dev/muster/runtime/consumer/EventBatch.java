@@ -7,9 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive events of one share.
+ * A batch of consecutive events that one share of a consumer passes to its target.
  *
- * @param run counts the resets of the consumer
+ * @param run the consumer's run number, which every reset increases
  * @param startOffset the stored offset before the first event
  */
 record EventBatch<V>(

@@ -14,8 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Controls one consumer throughout the cluster, from any node. A pause or a reset is stored and survives restarts.
- * Thread safe.
+ * Pauses, resumes, resets and monitors one consumer across the whole cluster. Get it from {@code Node.consumer(name)}
+ * on any node. Pauses and resets are stored, so they survive restarts. Thread safe; no method blocks.
+ *
+ * <p>To rebuild a projection:
  *
  * <pre>{@code
  * EventConsumer orders = node.consumer("orders");
@@ -34,29 +36,37 @@ public final class EventConsumer {
     }
 
     /**
-     * Pauses the consumer until {@link #resume}. Each share finishes the event in progress and starts no other.
-     * Messages that the consumer has already sent to entities are still delivered.
+     * Pauses the consumer until {@link #resume} is called. Each share (partition) finishes the event in progress and
+     * starts no other. Messages that the consumer has already sent to entities are still delivered.
      *
-     * @return completes when no event is in progress. It fails with {@link dev.muster.sharding.AskTimeout} if that
-     *     takes more than 30 seconds; the consumer stays paused, and you can call this again to keep waiting
+     * @return a stage that completes when no event is in progress. It fails with {@link dev.muster.sharding.AskTimeout}
+     *     if that takes more than 30 seconds; the consumer stays paused, and you can call this method again to keep
+     *     waiting
      */
     public CompletionStage<Void> pause() {
         return sendToAllShares(new ConsumerShare.Pause())
                 .thenCompose(paused -> sendToAllShares(new ConsumerShare.Rest()));
     }
 
-    /** Continues after {@link #pause} or {@link #reset}. */
+    /**
+     * Resumes the consumer from its stored offsets after {@link #pause} or {@link #reset}. Has no effect if the
+     * consumer is not paused.
+     *
+     * @return a stage that completes when all shares have resumed. It fails with {@link dev.muster.sharding.AskTimeout}
+     *     if a share does not reply within 30 seconds
+     */
     public CompletionStage<Void> resume() {
         return sendToAllShares(new ConsumerShare.Resume());
     }
 
     /**
-     * Pauses the consumer and sets its offsets back to the start, so that after {@link #resume} it handles every stored
-     * event again. Its output stays, so delete that before resuming. Entities get the messages again as new ones.
+     * Pauses the consumer and rewinds its offsets to the start, so that it handles every stored event again after
+     * {@link #resume}. The consumer's output is not cleared, so delete it before you resume. Entities receive the
+     * consumer's messages again and treat them as new.
      *
-     * @return completes when no event is in progress and every message of the previous run has been handled. It fails
-     *     like {@link #pause}, or with {@link IllegalStateException} if a receiver handles none of its messages for 30
-     *     seconds. After a failure, call this again before you delete any output
+     * @return a stage that completes when no event is in progress and every message of the previous run has been
+     *     handled. It fails like {@link #pause}, or with {@link IllegalStateException} if a receiver handles none of
+     *     its messages for 30 seconds. After a failure, call this method again before you delete any output
      */
     public CompletionStage<Void> reset() {
         return pause().thenCompose(paused -> consumer.target().endRun(consumer.key()))
@@ -64,8 +74,9 @@ public final class EventConsumer {
     }
 
     /**
-     * A reset can change the {@link ShareLayout} and so move an entity to another share. Its forwarder ignores runs that are
-     * not above the last one, so all shares continue above the highest run, even if an earlier reset reached only some.
+     * Resets all shares and gives them one run number, above the highest that any of them had. A reset can change the
+     * {@link ShareLayout}, which moves entities to other shares, and an entity's forwarder ignores runs below the last
+     * one it has seen. The shares' numbers can differ if an earlier reset reached only some of them.
      */
     private CompletionStage<Void> resetAllShares() {
         if (!consumer.allMembersSupportStripes()) {
@@ -75,7 +86,12 @@ public final class EventConsumer {
                 .thenCompose(runs -> sendToAllShares(new ConsumerShare.StartRun(Collections.max(runs) + 1)));
     }
 
-    /** Returns the current lag and failures of all shares. */
+    /**
+     * Queries all shares for the consumer's lag, its failures and whether it is paused.
+     *
+     * @return a stage with the combined status. It fails with {@link dev.muster.sharding.AskTimeout} if a share does
+     *     not reply within 30 seconds
+     */
     public CompletionStage<ConsumerStatus> status() {
         return askAllShares(new ConsumerShare.GetReport()).thenApply(EventConsumer::combineReports);
     }
@@ -98,7 +114,7 @@ public final class EventConsumer {
         return askAllShares(request).thenAccept(all -> {});
     }
 
-    /** The answers, in the order of the shares. */
+    /** Sends a request to all shares and returns their replies, ordered by share number. */
     private <R> CompletionStage<List<R>> askAllShares(Request<ConsumerShare, R> request) {
         CompletionStage<List<R>> all = CompletableFuture.completedFuture(new ArrayList<>());
         for (ShareId shareId : consumer.shareIds()) {

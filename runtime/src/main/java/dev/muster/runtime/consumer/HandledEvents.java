@@ -8,12 +8,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last handled sequence number of each entity, in the table {@code muster_consumed}. It filters out events that
- * the log delivers twice.
+ * Deduplicates the events of an SQL consumer, which the event log may deliver twice. The table {@code muster_consumed}
+ * stores the last handled sequence number of each entity.
  *
- * <p>An entity's row is keyed by its persistence id whenever possible, because that is where earlier releases look for
- * it. It is keyed by the id's hash if the database cannot store the id exactly, or if its collation equates the id with
- * one that already has a row, as MySQL does for case, accents and trailing spaces. So keys are compared again in Java.
+ * <p>An entity's row is keyed by its persistence id whenever possible, because earlier releases look for it there. It
+ * is keyed by the id's hash if the database cannot store the id exactly, or if its collation equates the id with one
+ * that already has a row, as MySQL does for case, accents and trailing spaces. For the same reason, the keys that a
+ * query returns are compared again in Java.
  */
 final class HandledEvents {
     private static final int MAX_KEY_BYTES = 250;
@@ -21,13 +22,16 @@ final class HandledEvents {
     private final ConsumerTables tables;
     private final String consumerKey;
 
-    /** {@code consumerKey} is a result of {@link ConsumerTables#resolveConsumerKey}. */
+    /** The consumer key must come from {@link ConsumerTables#resolveConsumerKey}. */
     HandledEvents(ConsumerTables tables, String consumerKey) {
         this.tables = tables;
         this.consumerKey = consumerKey;
     }
 
-    /** Records an event and returns the entity's updated row, or returns null if the event was already handled. */
+    /**
+     * Records an event as handled and returns the entity's updated row, or returns null if the event was already
+     * handled.
+     */
     @Nullable
     Row markHandled(String persistenceId, long sequenceNr) throws SQLException {
         String plainKey = NameShortener.shorten(persistenceId, MAX_KEY_BYTES);
@@ -46,7 +50,10 @@ final class HandledEvents {
                 : markHandledTryingPlainKey(plainKey, hashedKey, sequenceNr);
     }
 
-    /** Tries the plain key within a savepoint, because a failed statement aborts a PostgreSQL transaction. */
+    /**
+     * Records an event under the unhashed key if the database can store that key, and under the hash otherwise. The
+     * attempt runs within a savepoint, because a failed statement aborts a PostgreSQL transaction.
+     */
     private @Nullable Row markHandledTryingPlainKey(String plainKey, String hashedKey, long sequenceNr)
             throws SQLException {
         Savepoint savepoint;
@@ -82,21 +89,28 @@ final class HandledEvents {
                 : insertRow(newKey, sequenceNr);
     }
 
-    /** Some drivers cannot release a savepoint, and HSQLDB cannot after a rollback to it. */
+    /**
+     * Releases a savepoint if possible. Some drivers do not support this, and HSQLDB fails after a rollback to the
+     * savepoint.
+     */
     private void releaseSavepoint(Savepoint savepoint) {
         try {
             tables.connection().releaseSavepoint(savepoint);
         } catch (SQLException ignored) {
-            // The end of the transaction releases it, and a broken connection fails the next statement too.
+            // The savepoint is released when the transaction ends, and a broken connection will also fail the next
+            // statement.
         }
     }
 
-    /** Returns whether a result of {@link #markHandled} is in the table, which it is not after a rollback. */
+    /**
+     * Returns whether a row returned by {@link #markHandled} is still in the table. It is not if the transaction was
+     * rolled back.
+     */
     boolean isRowStored(Row row) throws SQLException {
         return row.equals(findRow(row.text()));
     }
 
-    /** Returns the row that the database matches with a key, which may belong to another entity. */
+    /** Returns the row that matches a key under the database's collation. That row may belong to a different entity. */
     private @Nullable Row findRow(String key) throws SQLException {
         List<Row> rows = tables.query(
                 "SELECT entity, sequence_nr FROM muster_consumed WHERE consumer = ? AND entity = ?", consumerKey, key);

@@ -9,18 +9,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the {@link ShareLayout} of a share that has no offset. All shares of a consumer must use the same one, and a share
- * that never had an event cannot tell from its own state whether the consumer is new. So it polls the others:
+ * Chooses the {@link ShareLayout} for a share that has no offset yet. All shares of a consumer must use the same
+ * layout, and a share that has never had an event cannot determine from its own state whether the consumer is new. It
+ * therefore polls the other shares and applies the first rule that matches:
  *
  * <ol>
- *   <li>While a member only knows ranges, the layout is ranges, and there is no poll.
- *   <li>If any share has a layout, that one is adopted.
+ *   <li>If any member supports only ranges, the layout is ranges, and no poll is needed.
+ *   <li>If any share already has a layout, that layout is adopted.
  *   <li>If {@code muster.keep-rollback} is set, the layout is ranges.
  *   <li>If all shares vote {@link Vote#FREE}, the layout is stripes. Otherwise the poll is repeated.
  * </ol>
  *
- * <p>A share votes {@code FREE} only if rules 1 and 3 no longer apply on its node. It cannot choose ranges on its own
- * after that, so nodes that learn of the end of an upgrade at different times still agree. Thread safe.
+ * <p>A share votes {@code FREE} only if rules 1 and 3 no longer apply on its node. After that it can no longer choose
+ * ranges on its own, so nodes agree even if they observe the end of an upgrade at different times. Thread safe.
  */
 final class LayoutElection {
     @Wire("Vote")
@@ -29,7 +30,7 @@ final class LayoutElection {
         STRIPES,
         /** The share has no offset and can use either layout. */
         FREE,
-        /** The share has not read its offset yet, may still choose ranges, or did not answer. */
+        /** The share has not read its offset yet, may still choose ranges, or did not reply. */
         UNKNOWN
     }
 
@@ -43,7 +44,7 @@ final class LayoutElection {
         this.keepsRollback = keepsRollback;
     }
 
-    /** Records the layout of the share's stored offset, which is null if it has none. */
+    /** Records the layout of the share's stored offset. The argument is null if the share has no offset. */
     synchronized void onOffsetRead(@Nullable ShareLayout storedLayout) {
         isOffsetKnown = true;
         if (storedLayout != null) {
@@ -58,7 +59,7 @@ final class LayoutElection {
         return isOffsetKnown && !keepsRollback && allMembersSupportStripes.getAsBoolean() ? Vote.FREE : Vote.UNKNOWN;
     }
 
-    /** Runs one round. The result is null if another round is needed. */
+    /** Runs one round of the election. The stage completes with null if another round is needed. */
     synchronized CompletionStage<@Nullable ShareLayout> runRound(Supplier<CompletionStage<List<Vote>>> collectVotes) {
         if (layout == null && !allMembersSupportStripes.getAsBoolean()) {
             layout = ShareLayout.RANGES;

@@ -5,26 +5,34 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Names that are too long for their place end with a hash of the whole. */
+/**
+ * Shortens names that exceed a length limit, such as that of an entity id or an SQL column, by replacing their end with
+ * a hash of the whole name.
+ */
 final class NameShortener {
-    /** Bytes of an entity's id. */
     static final int MAX_ENTITY_ID_BYTES = 1024;
 
     private NameShortener() {}
 
-    /** The name itself if it has at most so many bytes in UTF-8; otherwise a shorter one that no other has. */
+    /**
+     * Returns the name unchanged if its UTF-8 encoding fits the limit, and otherwise a prefix followed by the name's
+     * hash.
+     */
     static String shorten(String name, int maxBytes) {
         byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
         if (bytes.length <= maxBytes) {
             return name;
         }
         String hash = hashName(name);
-        int keptChars = (maxBytes - hash.length()) / 4; // of at most 4 bytes each
+        int keptChars = (maxBytes - hash.length()) / 4; // A character takes at most 4 bytes.
         return name.substring(0, Character.isHighSurrogate(name.charAt(keptChars - 1)) ? keptChars - 1 : keptChars)
                 + hash;
     }
 
-    /** One that no other has, whether or not case counts. */
+    /**
+     * Returns {@code #} and the name's SHA-256 hash in hexadecimal, which is unique even under a case-insensitive
+     * collation.
+     */
     static String hashName(String name) {
         try {
             byte[] hash = MessageDigest.getInstance("SHA-256").digest(name.getBytes(StandardCharsets.UTF_8));

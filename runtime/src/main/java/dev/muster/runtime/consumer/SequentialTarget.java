@@ -8,13 +8,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/** Calls a function for one event after the other. The share stores the offset. */
+/**
+ * A target that calls a handler for one event at a time and waits for its stage before starting the next. It stores no
+ * offsets; the share stores them in its own state.
+ */
 final class SequentialTarget<V> implements ConsumerTarget<V> {
     @FunctionalInterface
     interface EventHandler<V> {
         CompletionStage<?> handle(EventBatch<V> batch, EntityEvent<V> event);
 
-        /** See {@link ConsumerTarget#endRun}. */
+        /** Ends the consumer's current run; see {@link ConsumerTarget#endRun}. */
         default CompletionStage<?> endRun(String consumer) {
             return CompletableFuture.completedFuture(null);
         }
@@ -53,7 +56,10 @@ final class SequentialTarget<V> implements ConsumerTarget<V> {
         }
     }
 
-    /** Stays on this thread for as long as the stages are complete when the function returns. */
+    /**
+     * Handles the events from an index onward. The loop stays on the current thread as long as the handler returns
+     * completed stages.
+     */
     private void handleEventsFrom(EventBatch<V> batch, int startIndex, CompletableFuture<BatchOutcome> outcome) {
         int handledCount = startIndex;
         while (handledCount < batch.events().size() && !batch.control().shouldStop()) {

@@ -1,16 +1,16 @@
 package dev.muster.runtime.consumer;
 
 /**
- * One of the shares into which the events of a consumer are divided.
+ * Identifies one of the shares (partitions) into which a consumer's events are divided.
  *
- * @param consumerKey its name and the type of the entities, as in {@code bills|Order}
- * @param index from 0 to {@link #SHARE_COUNT} - 1
+ * @param consumerKey the consumer's name and entity type, as in {@code bills|Order}
+ * @param index the share's number, from 0 to {@link #SHARE_COUNT} - 1
  */
 record ShareId(String consumerKey, int index) {
-    /** How many there are; stored offsets depend on it. */
+    /** The number of shares per consumer. It cannot change, because stored offsets depend on it. */
     static final int SHARE_COUNT = 16;
 
-    /** The id of the entity that reads it. */
+    /** Returns the id of the {@link ConsumerShare} entity that runs this share. */
     String entityId() {
         return consumerKey + "|" + index;
     }

@@ -9,14 +9,14 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a consumer divides the slices of the event log among its shares. An offset is only meaningful for the slices that
- * it was reached with, so every stored offset records its layout in a prefix. A release that only knows {@link #RANGES}
- * refuses the other prefix instead of skipping events.
+ * The way in which a consumer divides the slices of the event log among its shares. An offset is valid only for the
+ * slices that it was read from, so every stored offset records its layout in a prefix. A release that supports only
+ * {@link #RANGES} rejects the other prefix instead of skipping events.
  */
 enum ShareLayout {
-    /** Each share reads 64 adjacent slices. Consecutive ids fall into a few shares. */
+    /** Each share reads 64 adjacent slices. Consecutive entity ids end up in only a few shares. */
     RANGES(""),
-    /** Each share reads every 16th slice. */
+    /** Each share reads every 16th slice, which spreads consecutive entity ids across all shares. */
     STRIPES("striped:");
 
     private final String prefix;

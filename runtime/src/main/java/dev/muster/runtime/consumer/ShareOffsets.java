@@ -8,11 +8,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The offset of one share in the table {@code muster_consumer}. The share's row is also its lock.
+ * Reads and writes the offset of one share in the table {@code muster_consumer}. The share's row also serves as its
+ * lock.
  *
- * <p>An offset that does not fit the column is split over extra rows, numbered {@code share + 1000}, {@code share +
- * 2000} and so on. The share's own row then contains the offset's hash, which an earlier release refuses as malformed
- * instead of continuing from a wrong place.
+ * <p>An offset that does not fit the column is split across extra rows, numbered {@code share + 1000}, {@code share +
+ * 2000} and so on. The share's own row then contains the offset's hash. An earlier release rejects that as malformed
+ * instead of continuing from a wrong offset.
  */
 final class ShareOffsets {
     private static final int COLUMN_LENGTH = 2000;
@@ -23,7 +24,7 @@ final class ShareOffsets {
     private final String consumerKey;
     private final int share;
 
-    /** {@code consumerKey} is a result of {@link ConsumerTables#resolveConsumerKey}. */
+    /** The consumer key must come from {@link ConsumerTables#resolveConsumerKey}. */
     ShareOffsets(ConsumerTables tables, String consumerKey, int share) {
         this.tables = tables;
         this.consumerKey = consumerKey;
@@ -45,7 +46,10 @@ final class ShareOffsets {
         return EventOffset.START;
     }
 
-    /** Uses a single query, so that all chunks are from the same transaction. */
+    /**
+     * Returns the stored offset, or null if the share has no row. A single query reads all chunks, so that they come
+     * from the same committed write.
+     */
     private @Nullable EventOffset readOffset() throws SQLException {
         List<String> texts = tables
                 .query("SELECT log_offset, share FROM muster_consumer WHERE consumer = ? ORDER BY share", consumerKey)
@@ -66,7 +70,7 @@ final class ShareOffsets {
         return offset;
     }
 
-    /** Locks the share until the transaction ends, and fails unless it is at the expected offset. */
+    /** Locks the share's row until the transaction ends, and throws unless it contains the expected offset. */
     void lockAndVerifyOffset(EventOffset expected) throws SQLException {
         tables.update(
                 "UPDATE muster_consumer SET log_offset = log_offset WHERE consumer = ? AND share = ?",
@@ -93,7 +97,7 @@ final class ShareOffsets {
         if (updatedRows != 1) {
             throw offsetChangedException();
         }
-        // Only rows that exist are deleted. Otherwise InnoDB would lock gaps, and shares would deadlock.
+        // Delete only rows that exist. Otherwise InnoDB would take gap locks, and shares would deadlock.
         int oldChunkCount = splitIntoChunks(from).size();
         for (int index = 0; index < oldChunkCount; index++) {
             tables.update(
@@ -122,7 +126,10 @@ final class ShareOffsets {
         return text.length() <= COLUMN_LENGTH ? text : SPLIT_PREFIX + NameShortener.hashName(text);
     }
 
-    /** The offsets of all stores are ASCII, so they can be split anywhere. */
+    /**
+     * Splits a long offset into chunks that fit the column; a short offset has none. The offsets of all stores are
+     * ASCII, so they can be split at any position.
+     */
     private static List<String> splitIntoChunks(EventOffset offset) {
         String text = offset.text();
         List<String> chunks = new ArrayList<>();

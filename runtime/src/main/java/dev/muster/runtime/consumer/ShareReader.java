@@ -21,13 +21,13 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the events of one share in batches and passes them to the target. The share calls {@link #open} once, and then
- * {@link #readBatch} and {@link #handleBatch} in turn, each after the previous stage has completed. After a failure it replaces
- * the reader. The other methods may be called at any time.
+ * Reads the events of one share in batches and passes them to the consumer's target. The share calls {@link #open} once
+ * and then alternates between {@link #readBatch} and {@code handleBatch}, each time after the previous stage has
+ * completed. After a failure it replaces the reader. The other methods may be called at any time.
  *
- * <p>A share without an offset has no {@link ShareLayout} yet. Its first {@code read} waits for any event of the entity type,
- * and its first {@code handle} elects the layout. So nothing is decided before there is work or while the share is
- * paused, which lets a reset change the layout.
+ * <p>A share without an offset has no {@link ShareLayout} yet. Its first read waits for any event of the entity type,
+ * and its first {@code handleBatch} elects the layout. The layout is therefore never chosen before there is work or
+ * while the share is paused, which lets a reset change it.
  */
 final class ShareReader<V> {
     static final int MAX_BATCH_SIZE = 100;
@@ -48,14 +48,16 @@ final class ShareReader<V> {
     private volatile EventOffset offset;
     private volatile @Nullable ShareLayout layout;
     private volatile @Nullable Long electionStartNanos;
-    /** Events that were read and not handled yet, still encoded. */
+    /** The events that have been read but not yet handled, in their encoded form. */
     private volatile List<EntityEvent<Object>> pendingEvents = List.of();
 
     private volatile BatchControl control = new BatchControl(this::shouldStop);
     private volatile CompletionStage<?> inProgress;
     private @Nullable SinkQueueWithCancel<List<EntityEvent<Object>>> queue;
 
-    /** {@code previousReaderIdle} completes when the share's previous reader on this node has finished its last event. */
+    /**
+     * Creates a reader that does not start before the share's previous reader on this node has finished its last event.
+     */
     ShareReader(
             AttachedConsumer<V> consumer,
             int share,
@@ -126,12 +128,15 @@ final class ShareReader<V> {
         return storedTimeOrNow(pendingEvents.get(0));
     }
 
-    /** Earlier releases stored events without a time. */
+    /**
+     * Returns the time at which an event was stored, or the current time if it has none because an earlier release
+     * stored it.
+     */
     private static Instant storedTimeOrNow(EntityEvent<?> event) {
         return event.storedAt().equals(Instant.EPOCH) ? Instant.now() : event.storedAt();
     }
 
-    /** Handles what was read. The stage does not fail; its outcome contains any failure. */
+    /** Handles the events that have been read. The stage never fails; a failure is reported in its outcome. */
     CompletionStage<BatchOutcome> handleBatch() {
         ShareLayout currentLayout = layout;
         isDecoded = false;
@@ -146,7 +151,10 @@ final class ShareReader<V> {
         return outcome;
     }
 
-    /** Events before one that cannot be decoded are handled first, so that the share stalls exactly at that one. */
+    /**
+     * Decodes the pending events and passes them to the target. If one cannot be decoded, the events before it are
+     * handled first, so that the share stalls exactly at that event.
+     */
     private CompletionStage<BatchOutcome> decodeAndHandle(ShareLayout currentLayout, BatchControl batchControl) {
         List<EntityEvent<V>> events = new ArrayList<>();
         for (EntityEvent<Object> stored : pendingEvents) {
@@ -193,7 +201,10 @@ final class ShareReader<V> {
                 .completeOnTimeout(new BatchOutcome(0, null, null), ELECTION_RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Stores the layout before any event is handled, so that a release without stripes cannot start this share. */
+    /**
+     * Stores the elected layout before any event is handled, so that a release that does not support stripes cannot
+     * start this share.
+     */
     private CompletionStage<BatchOutcome> adoptLayout(ShareLayout elected) {
         EventOffset first = elected.toStoredOffset(EventOffset.START);
         boolean isUnchanged = first.equals(EventOffset.START);
@@ -213,7 +224,10 @@ final class ShareReader<V> {
         isHalted = halted;
     }
 
-    /** Without its node's lease, the share may already be running elsewhere. */
+    /**
+     * Returns whether no further event may start. This includes losing the node's lease, because the share may then
+     * already be running elsewhere.
+     */
     private boolean shouldStop() {
         return isHalted || closed.isDone() || !lease.isValid();
     }
@@ -234,7 +248,7 @@ final class ShareReader<V> {
                 && keys.indexOf(current.key()) > keys.indexOf(eventKey);
     }
 
-    /** Returns the first event that is not handled, which is the failing one after a failure. */
+    /** Returns the first unhandled event, or null if there is none. After a failure, this is the event that failed. */
     @Nullable
     EntityEvent<?> nextUnhandledEvent() {
         List<EntityEvent<Object>> events = pendingEvents;
@@ -250,7 +264,7 @@ final class ShareReader<V> {
         return inProgress;
     }
 
-    /** Stops reading and starts no further event. */
+    /** Stops reading. The event in progress finishes, but no further event starts. */
     synchronized void close() {
         closed.completeExceptionally(new IllegalStateException("closed"));
         cancelEventStream();

@@ -5,7 +5,8 @@ import java.sql.Connection;
 import javax.sql.DataSource;
 
 /**
- * A consumer that writes to an SQL database.
+ * The output of a consumer that builds a projection in an SQL database: a data source, and a function that writes each
+ * event.
  *
  * <pre>{@code
  * Node.named("shop")
@@ -19,13 +20,19 @@ import javax.sql.DataSource;
  *         }))
  * }</pre>
  *
- * <p>How far it has come is written in the same transaction, so each event counts once. That is kept in the tables {@code muster_consumer} and {@code
- * muster_consumed}, which are made if they are missing. Immutable.
+ * <p>Muster stores the consumer's offset in the same transaction as your rows, so each event takes effect exactly once.
+ * It uses the tables {@code muster_consumer} and {@code muster_consumed} for this, and creates them if they are
+ * missing. A transaction contains up to 100 events. Immutable.
  *
- * @param <V> the events
+ * @param <V> the event type
  */
 public final class Sql<V> {
-    /** Writes what one event means. */
+    /**
+     * Writes events to the database. It is called on the consumer's own threads and may block. Different shares
+     * (partitions) call it concurrently, but the events of one entity arrive one at a time and in order.
+     *
+     * @param <V> the event type
+     */
     @FunctionalInterface
     public interface Writer<V> {
         /**
@@ -35,7 +42,10 @@ public final class Sql<V> {
          * <p>On PostgreSQL any failed statement aborts the transaction, even if its exception is caught. Muster reports
          * that as a failure of this event. Use {@code ON CONFLICT}, or roll back to a savepoint.
          *
-         * @throws Exception to roll back the transaction and retry the event after a back-off
+         * @param event the event, with its entity id and sequence number
+         * @param connection the connection of the current transaction. Its methods {@code commit}, {@code rollback()},
+         *     {@code setAutoCommit}, {@code abort} and {@code close} throw {@link IllegalStateException}
+         * @throws Exception to roll back the transaction and retry the event after a backoff
          */
         void write(EntityEvent<V> event, Connection connection) throws Exception;
     }
@@ -49,9 +59,11 @@ public final class Sql<V> {
     }
 
     /**
-     * Into a database.
+     * Creates the output for a consumer that writes to the given database.
      *
-     * @param dataSource gives connections to one and the same database on all nodes; each share of the events uses one at a time
+     * @param dataSource must connect to the same database on all nodes. Each of the consumer's 16 shares (partitions)
+     *     uses at most one connection at a time
+     * @param writer writes each event
      */
     public static <V> Sql<V> in(DataSource dataSource, Writer<V> writer) {
         return new Sql<>(dataSource, writer);

@@ -17,18 +17,23 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 
 /**
- * Runs the user's writer and advances the share's offset in one transaction.
+ * A target that runs the user's SQL writer and advances the share's offset in the same transaction, so that each event
+ * takes effect exactly once.
  *
- * <p>The transaction first locks the share's row and checks its offset, so only one of two nodes can write a batch. It
- * stores the new offset last, so a statement that commits implicitly cannot commit the offset of unwritten events.
+ * <p>The transaction first locks the share's row and checks its offset, so only one of two competing nodes can write a
+ * batch. It stores the new offset last, so a statement that commits implicitly cannot commit the offset of unwritten
+ * events.
  *
- * <p>A writer can catch the exception of a statement that has ended the transaction. PostgreSQL then turns the commit
- * into a rollback without an error, while the other databases continue outside the lost transaction. So after each
- * call of the writer, the event's row in {@link HandledEvents} is read back.
+ * <p>A writer might catch the exception of a statement that has aborted the transaction. PostgreSQL then silently turns
+ * the commit into a rollback, while the other databases continue outside the lost transaction. To detect this, the
+ * event's row in {@link HandledEvents} is read back after each call to the writer.
  */
 final class SqlTarget<V> implements ConsumerTarget<V> {
     private static final Logger LOG = OneLineLogger.of(SqlTarget.class);
-    /** Methods that would end the transaction before it contains the offset. */
+    /**
+     * The connection methods that a writer must not call, because they would end the transaction before it contains the
+     * offset.
+     */
     private static final Set<String> FORBIDDEN_METHODS = Set.of("commit", "setAutoCommit", "close", "abort");
 
     private static final String POSTGRES_TRANSACTION_ABORTED = "25P02";
@@ -40,7 +45,7 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
     private final Sql<V> sql;
     private final Executor executor;
 
-    /** One event of a batch has failed, and the transaction must be rolled back. */
+    /** Thrown when one event of a batch fails and the transaction must be rolled back. */
     private static final class EventFailedException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -102,7 +107,9 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
         return CompletableFuture.supplyAsync(() -> writeBatch(batch), executor);
     }
 
-    /** Writes the batch in one transaction. If an event fails, writes the events before it in a second one. */
+    /**
+     * Writes the batch in one transaction. If an event fails, a second transaction writes the events that precede it.
+     */
     private BatchOutcome writeBatch(EventBatch<V> batch) {
         if (batch.control().shouldStop()) {
             return batch.toOutcome(0, null);
@@ -119,7 +126,8 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
             BatchOutcome prefixOutcome = writeBatch(batch.takeFirst(failed.index));
             return prefixOutcome.handledCount() == failed.index ? batch.toOutcome(failed.index, cause) : prefixOutcome;
         } catch (CommitFailedException failed) {
-            // Any event may have violated a deferred constraint. Halving the batch finds out which one.
+            // Any of the events may have violated a deferred constraint. Halve the batch repeatedly to find out which
+            // one.
             int size = batch.events().size();
             return size == 1 ? batch.toOutcome(0, failed.getCause()) : writeBatch(batch.takeFirst(size / 2));
         } catch (Throwable failed) {
@@ -127,7 +135,10 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
         }
     }
 
-    /** Returns how many events were written, which is fewer than all if the batch had to stop. */
+    /**
+     * Writes the events and the new offset in the current transaction. Returns the number of events written, which is
+     * less than the batch size if the batch was stopped.
+     */
     private int writeEventsAndOffset(EventBatch<V> batch, ConsumerTables tables) throws Exception {
         BatchControl control = batch.control();
         String consumer = control.callInterruptibly(
@@ -193,7 +204,7 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
     private <T> T runInTransaction(BatchControl control, TransactionBody<T> body) throws Exception {
         try (Connection connection =
                 control.callInterruptibly(() -> sql.dataSource().getConnection())) {
-            // An interrupt does not end a read from a socket, so a timeout also aborts the connection.
+            // An interrupt does not end a socket read, so a timeout also aborts the connection.
             AtomicBoolean isInUse = new AtomicBoolean(true);
             control.setTimeoutHook(() -> executor.execute(() -> abortIfInUse(connection, isInUse)));
             try {
@@ -238,7 +249,10 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
         }
     }
 
-    /** Enabling auto-commit commits an open transaction, so it must not follow a rollback that has failed. */
+    /**
+     * Rolls back and restores auto-commit. Enabling auto-commit commits an open transaction, so it is skipped if the
+     * rollback fails.
+     */
     private static void rollBack(Connection connection, Throwable originalFailure) {
         try {
             connection.rollback();

@@ -1,4 +1,7 @@
-/** Feeds the events of entities to what is made of them: other entities, SQL databases, and whatever a function does. */
+/**
+ * Consumers, which build projections from the events of entities. A consumer sends messages to other entities, writes
+ * to an SQL database, or calls an arbitrary function.
+ */
 @NullMarked
 package dev.muster.runtime.consumer;
 

@@ -6,21 +6,24 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Blocks callers. An interrupt ends a wait, and stays set. */
+/** Helpers for blocking on futures. An interrupt ends the wait and leaves the thread's interrupt flag set. */
 final class BlockingWaits {
-    /** How often a wait looks at the node's lease, which ends without an event. */
+    /**
+     * How often a waiting thread checks the node's lease. It has to poll, because a lease expires without a
+     * notification.
+     */
     static final Duration LEASE_CHECK_INTERVAL = Duration.ofMillis(50);
 
     private BlockingWaits() {}
 
-    /** Whether the future has ended within the time, in whatever way. */
+    /** Waits up to the timeout and returns whether the future has completed, normally or exceptionally. */
     static boolean awaitDone(Future<?> future, Duration timeout) {
         try {
             future.get(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
-            // The future tells which.
+            // The return value distinguishes a failed future from a timeout.
         }
         return future.isDone();
     }

@@ -22,12 +22,27 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stored value that all nodes share. Each call takes effect at one instant between its start and its end (it is linearizable). Thread safe; calls
- * block, so never make them in an entity's handler.
+ * A stored value that all nodes share, with compare-and-set. Get a cell from {@link Cells#get}. All operations are
+ * linearizable: each takes effect at one instant during the call.
  *
- * <p>A call tries for 30 seconds, across failovers, and then fails with an {@link EntityException}. After {@link AskTimeout} and {@link WriteFailed} a
- * write may have happened, or may still happen, once. So it may after {@link CancellationException}, when the thread was interrupted. A value of more than
- * 256 KiB fails with {@link UnserializableMessage}; a cell that holds another type, and a node that has stopped, with {@link IllegalStateException}.
+ * <pre>{@code
+ * Cell<Config> config = node.cells().get("config", Config.class);
+ * config.setIfAbsent(Config.DEFAULT);
+ * Config current = config.get().orElseThrow();
+ * boolean replaced = config.replace(current, current.withLimit(10));
+ * }</pre>
+ *
+ * <p>Thread safe. The methods block, so do not call them directly from an entity's handler; use {@code pipeBlocking}.
+ *
+ * <p>A call retries across failovers for 30 seconds and writes at most once. It can fail with:
+ *
+ * <ul>
+ *   <li>an {@link EntityException} when the 30 seconds have passed. After {@link AskTimeout} or {@link WriteFailed},
+ *       the write may have happened or may still happen.
+ *   <li>{@link CancellationException} if the thread is interrupted. The write may have happened or may still happen.
+ *   <li>{@link UnserializableMessage} if the value cannot be encoded or is larger than 256 KiB.
+ *   <li>{@link IllegalStateException} if the cell holds a value of a different type, or the node has stopped.
+ * </ul>
  *
  * @param <T> the type of the value
  */
@@ -45,29 +60,48 @@ public final class Cell<T> {
         this.isNodeStopped = isNodeStopped;
     }
 
-    /** The value; empty if none was ever written. */
+    /** Returns the current value, or an empty {@code Optional} if the cell has never been written. */
     public Optional<T> get() {
         CellState.Content current = new RetryingCall().read();
         return current.version() == 0 ? Optional.empty() : Optional.of(codec.decode(current.bytes()));
     }
 
-    /** Stores a value in place of any other. */
+    /**
+     * Stores a value unconditionally, replacing any previous value.
+     *
+     * @param newValue the value to store; must not be null
+     */
     public void set(T newValue) {
         writeIf(current -> true, newValue);
     }
 
-    /** Stores a value if the cell is empty, and returns whether it did. */
+    /**
+     * Stores a value only if the cell has never been written.
+     *
+     * @param initialValue the value to store; must not be null
+     * @return whether the value was stored
+     */
     public boolean setIfAbsent(T initialValue) {
         return writeIf(current -> current.version() == 0, initialValue);
     }
 
-    /** Stores {@code newValue} if the value equals {@code expected} or has the same encoding, and returns whether it did. */
+    /**
+     * Stores a new value only if the current value is the expected one (compare-and-set). Two values match if they are
+     * equal or have the same encoding. An empty cell never matches; use {@link #setIfAbsent} for it.
+     *
+     * @param expected the value that the cell must hold; must not be null
+     * @param newValue the value to store; must not be null
+     * @return whether the value was stored
+     */
     public boolean replace(T expected, T newValue) {
         Objects.requireNonNull(expected, "the expected value must not be null; use setIfAbsent for an empty cell");
         return writeIf(current -> current.version() > 0 && areEqual(codec.decode(current.bytes()), expected), newValue);
     }
 
-    /** A record with an array equals no copy of itself, and equal sets may be encoded in different orders. */
+    /**
+     * Compares both the values and their encodings, because a record with an array does not equal its copy, and equal
+     * sets may be encoded in different orders.
+     */
     private boolean areEqual(T left, T right) {
         return left.equals(right) || Arrays.equals(codec.encode(left), codec.encode(right));
     }
@@ -92,15 +126,16 @@ public final class Cell<T> {
                 this + " was not written: every attempt lost to a concurrent write until the call timed out");
     }
 
+    /** Returns a description that contains the cell's name. */
     @Override
     public String toString() {
         return "the cell [" + entity.id() + "]";
     }
 
-    /** The requests of one call, which share a deadline. */
+    /** Sends and retries the requests of one public method call, which share a deadline. */
     private final class RetryingCall {
         private final long deadlineNanos = System.nanoTime() + Coordination.DEFAULT_TIMEOUT.toNanos();
-        /** The last failure after which the present request may have been carried out. */
+        /** The last failure that left it unknown whether the current request was executed. */
         private @Nullable RuntimeException ambiguousFailure;
 
         boolean isPastDeadline() {

@@ -4,7 +4,10 @@ import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 
-/** Stores one {@link CellState}. Reads come from memory: while the node has a lease, no other instance can have written. */
+/**
+ * The entity that stores one {@link CellState}. Reads are served from memory, which is safe because no other instance
+ * can have written while this node holds its lease.
+ */
 @Wire("muster-cell")
 final class CellEntity extends DurableEntity<CellEntity, CellState> {
     @Wire("Read")

@@ -6,10 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The stored state of a cell, and its rule. Each write names the version that it replaces, so it cannot happen twice. The last writers are kept, so that
- * one whose answer was lost can ask again.
+ * The stored state of a cell, with its compare-and-set logic. Each write specifies the version that it creates, so it
+ * cannot be applied twice. The ids of the most recent writes are kept, so that a caller whose reply was lost can retry
+ * and get the original result.
  *
- * @param writers the random ids of the last writes, the one that made the present version last
+ * @param writers the random ids of the most recent writes, oldest first
  */
 @Pure
 @Wire("CellState")
@@ -18,22 +19,22 @@ record CellState(Content content, List<Long> writers) {
     static final CellState EMPTY = new CellState(new Content(0, "", new byte[0]), List.of());
 
     /**
-     * An encoded value.
+     * The encoded value of a cell.
      *
-     * @param version how many writes there have been
-     * @param type the stable name of its type
+     * @param version the number of writes so far; 0 for an empty cell
+     * @param type the wire name of the value's type
      */
     @Wire("Content")
-    @SuppressWarnings("ArrayRecordComponent") // never changed, and compared by version
+    @SuppressWarnings("ArrayRecordComponent") // The array is never modified, and contents are compared by version.
     record Content(long version, String type, byte[] bytes) {}
 
-    /** What has become of a write. */
+    /** The outcome of a write. */
     @Wire("WriteResult")
     enum WriteResult {
         WRITTEN,
-        /** Another write has made that version. */
+        /** A different write created that version. */
         CONFLICT,
-        /** It is not known any more who has made that version. */
+        /** The version is too old to determine which write created it. */
         FORGOTTEN
     }
 
@@ -41,7 +42,10 @@ record CellState(Content content, List<Long> writers) {
         writers = List.copyOf(writers);
     }
 
-    /** With {@code newContent}, if that is the version after the present one; otherwise as it is. */
+    /**
+     * Returns the state with the new content if its version directly follows the current one, and otherwise this state
+     * unchanged.
+     */
     CellState applyWrite(long writeId, Content newContent) {
         if (newContent.version() != content.version() + 1) {
             return this;

@@ -5,7 +5,10 @@ import dev.muster.sharding.bridge.ValueCodec;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 
-/** The cells of a cluster. Thread safe. */
+/**
+ * Provides the cluster's compare-and-set cells by name. Get it from {@code Node.cells()}, which requires
+ * {@code coordination()} on the node's builder. See {@link Cell} for an example. Thread safe.
+ */
 public final class Cells {
     private final Sharding sharding;
     private final BooleanSupplier isNodeStopped;
@@ -16,11 +19,13 @@ public final class Cells {
     }
 
     /**
-     * A cell, which is empty until it is written. Asks nobody yet.
+     * Returns a handle to the cell with the given name. This is a local operation. A cell is empty until it is first
+     * written, and its first value fixes its type.
      *
-     * @param name 1 to 200 characters
-     * @param type anything that the state of an entity may be; put collections into a record
-     * @throws IllegalArgumentException if the name or the type is not usable
+     * @param name the cell's name, of 1 to 200 characters
+     * @param type the class of the value, which can be anything that an entity can store as its state. Wrap a
+     *     collection in a record
+     * @throws IllegalArgumentException if the name is invalid or the type cannot be stored
      */
     public <T> Cell<T> get(String name, Class<T> type) {
         Objects.requireNonNull(type, "the type of a cell must not be null");

@@ -15,12 +15,15 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The locks, leaders and cells of one node. Thread safe. */
+/**
+ * The entry point to the locks, leader elections and cells of one node. It also ends them when the node shuts down.
+ * Thread safe.
+ */
 public final class Coordination {
-    /** After this time a request or its answer counts as lost. */
+    /** After this time, a request or its reply is considered lost and the request is retried. */
     static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
 
-    /** How long a call without a time of its own waits for the cluster: long enough for a node to be replaced. */
+    /** The timeout of calls that take no timeout argument. It is long enough to cover a failover. */
     static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
     private static final int MAX_NAME_LENGTH = 200;
@@ -31,24 +34,29 @@ public final class Coordination {
     private final Cells cells;
     private final Map<String, Leadership> leaderships = new HashMap<>();
 
-    /** What there is before the node: the entity types, which it has to know when it starts. */
+    /**
+     * The part of coordination that exists before the node starts, because the node needs the entity types at startup.
+     */
     public static final class Setup {
         private final LockMembership membership = new LockMembership();
 
-        /** The entities that locks, leaders and cells are made of. */
+        /** Returns the internal entity types that implement locks, leader elections and cells. */
         public List<EntityType<?>> entityTypes() {
             return List.of(
                     EntityType.of(LockEntity.class, () -> new LockEntity(membership)),
                     EntityType.of(CellEntity.class, CellEntity::new));
         }
 
-        /** For a node with these types that has not joined yet. */
+        /**
+         * Creates the coordination service for a node that hosts these entity types and has not joined the cluster yet.
+         */
         public Coordination attach(ActorSystem<?> system, Sharding sharding) {
             membership.startTracking(system, sharding);
             Coordination attached = new Coordination(system, sharding, membership);
             CoordinatedShutdown.get(system)
                     .addTask(CoordinatedShutdown.PhaseServiceStop(), "muster-coordination", attached::stop);
-            system.classicSystem().registerOnTermination((Runnable) attached::stop); // if the shutdown was given up
+            // Covers a coordinated shutdown that was aborted.
+            system.classicSystem().registerOnTermination((Runnable) attached::stop);
             return attached;
         }
     }
@@ -59,17 +67,15 @@ public final class Coordination {
         this.cells = new Cells(sharding, () -> system.whenTerminated().isCompleted());
     }
 
-    /** Its locks and semaphores. */
     public Locks locks() {
         return locks;
     }
 
-    /** Its cells. */
     public Cells cells() {
         return cells;
     }
 
-    /** Makes the node a candidate. */
+    /** Makes this node a candidate in the leader election with the given name. */
     public synchronized Leadership lead(String name, Leadership.Subject subject) {
         String id = LockKind.LEADER.toEntityId(name);
         Objects.requireNonNull(subject, "the subject must not be null");
@@ -89,7 +95,10 @@ public final class Coordination {
         return leadership;
     }
 
-    /** Runs while the node is still a member, so that subjects can use entities as they close. */
+    /**
+     * Resigns from all elections and cancels waiting claims. This runs while the node is still a member, so that a
+     * leader's work can use entities while it closes.
+     */
     private synchronized CompletionStage<Done> stop() {
         CompletableFuture<?>[] resignations =
                 leaderships.values().stream().map(Leadership::resign).toArray(CompletableFuture<?>[]::new);

@@ -6,13 +6,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A member that could lead, by the uid of its run, and its release. */
+/** A member that could become the leader, identified by its node uid, and the release that it runs. */
 @Pure
 record LeaderCandidate(long nodeUid, String release) {
     /**
-     * Who is to lead next: the oldest of the newest release, which is that of the youngest member. A rollout will not restart that one again.
-     *
-     * @param membersOldestFirst the oldest first
+     * Returns the order in which waiting candidates become the leader: those on the newest release first, and among
+     * them the oldest member first. A rolling release will not restart that member again. The newest release is the one
+     * that the youngest member runs.
      */
     static Comparator<LockClaim> successionOrder(List<LeaderCandidate> membersOldestFirst) {
         String newestRelease = membersOldestFirst.isEmpty()

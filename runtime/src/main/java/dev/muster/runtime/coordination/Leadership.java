@@ -11,7 +11,18 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** This node as a candidate to lead under one name. A thread of its own starts and closes the subject. Thread safe. */
+/**
+ * This node's candidacy in one leader election. Get it from {@code Node.lead}, which you call with the same name on
+ * every node that is a candidate.
+ *
+ * <pre>{@code
+ * Leadership leadership = node.lead("scheduler", term -> new Scheduler(term.token()));
+ * }</pre>
+ *
+ * <p>When this node is elected, a dedicated thread starts the {@link Subject}, and closes it when the {@link Term}
+ * ends. A later candidate never displaces a leader. If the subject fails, another node can take over immediately, and
+ * this node becomes a candidate again after a backoff that doubles from 100 ms to 30 seconds. Thread safe.
+ */
 public final class Leadership implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Leadership.class);
     private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
@@ -25,10 +36,17 @@ public final class Leadership implements AutoCloseable {
     private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
     private volatile @Nullable Term term;
 
-    /** What runs on the leader. */
+    /** The work that runs only on the elected leader, such as a scheduler. */
     @FunctionalInterface
     public interface Subject {
-        /** Starts the work of one term, and returns what is closed when the term is over. May block, but must return once it is over. */
+        /**
+         * Starts the leader's work for one term. This method is called on the election's dedicated thread. It may
+         * block, but must return once {@link Term#isOver} is true.
+         *
+         * @param term the term that has just begun, which provides the fencing token
+         * @return the resource that Muster closes, on the same thread, when the term ends; must not be null
+         * @throws Exception to end the term; this node becomes a candidate again after a backoff
+         */
         AutoCloseable start(Term term) throws Exception;
     }
 
@@ -40,12 +58,18 @@ public final class Leadership implements AutoCloseable {
         thread.setDaemon(true);
     }
 
-    /** The present term, if this node leads. */
+    /**
+     * Returns the current term, or an empty {@code Optional} if this node is not the leader. This is a local check that
+     * does not block.
+     */
     public Optional<Term> term() {
         return Optional.ofNullable(term).filter(currentTerm -> !currentTerm.isOver());
     }
 
-    /** Stops being a candidate. If this node leads, its subject is closed before another starts; this waits for that, for at most 30 seconds. */
+    /**
+     * Withdraws this node from the election. If it is the leader, its subject is closed before the next leader starts.
+     * Blocks for up to 30 seconds until that is done, unless it is called on the election's own thread.
+     */
     @Override
     public void close() {
         Future<?> end = resign();
@@ -58,7 +82,10 @@ public final class Leadership implements AutoCloseable {
         thread.start();
     }
 
-    /** The result completes when the subject is closed and its place is free. */
+    /**
+     * Withdraws from the election. The future completes when the subject has been closed and the leader lock has been
+     * released.
+     */
     CompletableFuture<Boolean> resign() {
         resigned.complete(true);
         return finished;
@@ -68,7 +95,10 @@ public final class Leadership implements AutoCloseable {
         return finished.isDone();
     }
 
-    /** The pause after a failure: twice the one before, unless the subject had run for longer than any pause. */
+    /**
+     * Returns the backoff after a failure. It doubles each time, and starts over if the subject ran for longer than the
+     * maximum backoff.
+     */
     static Duration nextBackoff(Duration previousBackoff, Duration runTime) {
         return previousBackoff.isZero() || runTime.compareTo(MAX_BACKOFF) > 0
                 ? MIN_BACKOFF
@@ -84,21 +114,21 @@ public final class Leadership implements AutoCloseable {
                 if (lock != null) {
                     runTerm(new Term(lock, resigned::isDone));
                 }
-            } catch (Throwable failure) { // whatever the subject throws
+            } catch (Throwable failure) { // The subject is user code and may throw anything.
                 backoff = nextBackoff(backoff, Duration.ofNanos(System.nanoTime() - startNanos));
                 LOG.warn(
                         "[{}] failed on this node, which will rejoin the leader election in [{}] ms",
                         lockId,
                         backoff.toMillis(),
                         failure);
-                Thread.interrupted(); // the subject may have left it set
+                Thread.interrupted(); // Clear the interrupt flag, which the subject may have left set.
                 BlockingWaits.awaitDone(resigned, backoff);
             }
         }
         finished.complete(true);
     }
 
-    /** Waits until this node has the lock and a lease; null if it resigns first. */
+    /** Waits until this node holds both the leader lock and a valid node lease. Returns null if it resigns first. */
     private @Nullable Lock awaitElection() {
         LockClient.ClaimTicket ticket = client.submitClaim(lockId, 1, 1);
         CompletableFuture.anyOf(ticket.token(), resigned).join();

@@ -1,6 +1,10 @@
 package dev.muster.runtime.coordination;
 
-/** A lock, or permits of a semaphore, that this node holds until it closes them or is removed from the cluster. Any thread may use and close it. */
+/**
+ * An acquired lock, or acquired permits of a semaphore. Get it from {@link Locks#acquire} or {@link Semaphore#acquire}.
+ * It does not expire: this node holds it until it is closed or the node is removed from the cluster. Thread safe; any
+ * thread may close it.
+ */
 public final class Lock implements AutoCloseable {
     private final LockClient client;
     private final LockClient.ClaimTicket ticket;
@@ -14,24 +18,27 @@ public final class Lock implements AutoCloseable {
     }
 
     /**
-     * The fencing token: higher than that of every earlier grant of this name, and too large for an {@code int}. Send it with each write, and have the
-     * receiver refuse one below the highest that it has seen.
+     * Returns the fencing token, which is higher than that of every earlier grant of the same name. Send it with each
+     * write, and have the receiver reject any token lower than the highest it has seen. Tokens have gaps and are too
+     * large for an {@code int}.
      */
     public long token() {
         return token;
     }
 
     /**
-     * Whether it is certainly held now. False once it is closed or the node begins to stop, and while the node has no lease. If the lease comes back,
-     * nobody else had the lock in between, and this is true again. Needs no network.
+     * Returns whether this node definitely holds the lock right now. The result is false once the lock is closed or the
+     * node begins to stop, and while the node has no valid lease. If the lease is renewed, no other node has held the
+     * lock in the meantime, and the result is true again. This is a local check that makes no network call.
      */
     public boolean isHeld() {
         return !isClosed && client.areGrantsValid();
     }
 
     /**
-     * Releases it, and waits until that is stored: for at most 30 seconds, and only while the node has a lease. After that the release goes on in the
-     * background. Never fails; a second call does nothing.
+     * Releases the lock and blocks until the release is stored. It waits at most 30 seconds, and only while the node
+     * has a valid lease; after that, the release continues in the background. This method never throws, and calling it
+     * again has no effect.
      */
     @Override
     public void close() {
@@ -39,6 +46,7 @@ public final class Lock implements AutoCloseable {
         client.releaseAndWait(ticket);
     }
 
+    /** Returns a description that contains the lock's name and its fencing token. */
     @Override
     public String toString() {
         return "[" + ticket.lockId() + "] with token " + token;

@@ -3,13 +3,13 @@ package dev.muster.runtime.coordination;
 import dev.muster.sharding.Wire;
 
 /**
- * One call that waits for permits or holds them. A lock has one permit.
+ * One caller's request for permits, which is either waiting or granted. A lock is a semaphore with one permit.
  *
- * @param node the uid of the run that has called
- * @param number tells the calls of that run apart
- * @param permits how many it wants
- * @param capacity how many the caller says there are
- * @param token its fencing token; 0 while it waits
+ * @param node the uid of the caller's node
+ * @param number distinguishes the claims of that node
+ * @param permits the number of permits requested
+ * @param capacity the total number of permits, as specified by the caller
+ * @param token the fencing token, or 0 while the claim is waiting
  */
 @Wire("Claim")
 record LockClaim(long node, long number, int permits, int capacity, long token) {

@@ -20,33 +20,41 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Cluster;
 import org.jspecify.annotations.Nullable;
 
-/** Drives the {@link NodeClaims} of all locks that this node holds or waits for. Thread safe. */
+/**
+ * The client side of all locks that this node holds or waits for. It keeps one {@link NodeClaims} state machine per
+ * lock, sends the requests that the state machine produces to the {@link LockEntity}, and completes the callers'
+ * futures. Thread safe.
+ */
 final class LockClient {
-    /** So many calls of one node may hold one name or wait for it. */
+    /** The maximum number of callers on one node that may hold or wait for the same lock. */
     static final int MAX_CLAIMS_PER_LOCK = 1000;
 
-    /** So many names may be in use on one node. */
+    /** The maximum number of locks that one node may hold or wait for. */
     static final int MAX_LOCKS = 100_000;
 
     private final ActorSystem<?> system;
     private final Sharding sharding;
     private final LockMembership membership;
     private final NodeLease lease;
-    /** Nothing is sent before: a lock could take a node that not all members know yet for one that has ended. */
+    /**
+     * Completes when this node is first granted its lease. No request is sent earlier, because a lock entity on a
+     * member that has not yet seen this node join could mistake it for a terminated node.
+     */
     private final CompletionStage<Void> whenAdmitted;
 
     private final long selfUid;
     private final Map<String, LockSession> sessions = new HashMap<>();
-    /** For all locks together, so that it goes on when a session is dropped. */
+    /** One counter for all locks, so that versions keep increasing after a session is dropped. */
     private long version;
 
     private volatile boolean isStopping;
 
     /**
-     * A claim as its caller sees it.
+     * A caller's handle to its claim.
      *
-     * @param token completes with the grant; with 0 if the claim is given up or the node stops
-     * @param decided completes when {@code token} has, or when it is certain that the claim has to wait
+     * @param token completes with the fencing token when the claim is granted, or with 0 if the claim is withdrawn or
+     *     the node stops
+     * @param decided completes when {@code token} does, or earlier once it is certain that the claim has to wait
      */
     record ClaimTicket(
             String lockId, long claimNumber, CompletableFuture<Long> token, CompletableFuture<Boolean> decided) {
@@ -60,7 +68,7 @@ final class LockClient {
         private final EntityRef<LockEntity> entity;
         private final NodeClaims claims = new NodeClaims();
         private final Map<Long, ClaimTicket> tickets = new HashMap<>();
-        /** Whoever waits until a version is confirmed. */
+        /** The futures to complete when the lock entity confirms a version, by that version. */
         private final SortedMap<Long, CompletableFuture<Boolean>> confirmationWaiters = new TreeMap<>();
 
         private long holderUid;
@@ -80,7 +88,7 @@ final class LockClient {
         this.selfUid = Cluster.get(system).selfUniqueAddress().longUid();
     }
 
-    /** Whether what this node was granted and has not released is certainly still its own. */
+    /** Returns whether this node definitely still holds the grants that it has not released. */
     boolean areGrantsValid() {
         return !isStopping && lease.isValid();
     }
@@ -110,7 +118,10 @@ final class LockClient {
         return ticket;
     }
 
-    /** Gives a claim up, granted or not. The result completes when the lock has stored that; a caller who stops waiting for it completes it. */
+    /**
+     * Releases a granted claim or withdraws a waiting one. The future completes when the lock entity has stored the
+     * change. A caller that stops waiting must complete the future itself, so that it can be discarded.
+     */
     private synchronized CompletableFuture<Boolean> releaseAsync(ClaimTicket ticket) {
         ticket.complete(0);
         LockSession session = sessions.get(ticket.lockId());
@@ -124,7 +135,10 @@ final class LockClient {
         return released;
     }
 
-    /** The same for a caller who waits while there is hope of an answer. */
+    /**
+     * Releases a claim and blocks until that is stored. Stops waiting at the default timeout, on an interrupt, or when
+     * the node loses its lease.
+     */
     void releaseAndWait(ClaimTicket ticket) {
         CompletableFuture<Boolean> released = releaseAsync(ticket);
         long deadlineNanos = System.nanoTime() + Coordination.DEFAULT_TIMEOUT.toNanos();
@@ -135,12 +149,11 @@ final class LockClient {
         }
     }
 
-    /** The same for a caller who does not wait. */
     void releaseInBackground(ClaimTicket ticket) {
         releaseAsync(ticket).complete(false);
     }
 
-    /** Why a claim is not granted, as a clause. */
+    /** Returns the reason why a claim has not been granted, as a clause for an exception message. */
     synchronized String describeWhyNotGranted(ClaimTicket ticket) {
         LockSession session = sessions.get(ticket.lockId());
         if (session != null && session.lastFailure != null) {
@@ -154,7 +167,7 @@ final class LockClient {
                 : "it is held by " + membership.describeNode(session.holderUid);
     }
 
-    /** All that this node holds or waits for. */
+    /** Returns all claims that this node holds or waits for. */
     synchronized List<OpenClaim> listOpenClaims() {
         List<OpenClaim> openClaims = new ArrayList<>();
         sessions.forEach((id, session) -> {
@@ -173,7 +186,10 @@ final class LockClient {
         return openClaims;
     }
 
-    /** Ends all waiting. What is held stays taken until it is closed or this node is removed, as its holder may be at work. */
+    /**
+     * Cancels all waiting claims. Granted claims stay held until they are closed or this node is removed, because their
+     * holders may still be working.
+     */
     synchronized void stop() {
         isStopping = true;
         sessions.values().forEach(session -> session.tickets.values().forEach(ticket -> ticket.complete(0)));
@@ -200,7 +216,9 @@ final class LockClient {
         }
     }
 
-    /** Sends on another thread, so that sharding is never called under this monitor. */
+    /**
+     * Sends a request after its delay, on another thread, so that sharding is never called while this monitor is held.
+     */
     private void scheduleRequest(LockSession session, NodeClaims.SendRequest request) {
         if (system.whenTerminated().isCompleted()) {
             return;

@@ -13,27 +13,30 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 
-/** Stores one {@link LockState}, and keeps the polls of the nodes that wait for it. */
+/**
+ * The entity that stores the {@link LockState} of one lock, semaphore or leader election. It also holds the long polls
+ * of waiting nodes, and replies to them as soon as one of their claims is granted.
+ */
 @Wire("muster-lock")
 final class LockEntity extends DurableEntity<LockEntity, LockState> {
-    /** A poll is answered after this time at the latest, so that its sender can tell a long wait from a lost request. */
+    /** Every poll gets a reply within this time, so that its sender can distinguish a long wait from a lost request. */
     private static final Duration MAX_POLL_DURATION = Duration.ofSeconds(2);
 
     private final LockMembership membership;
-    /** At most one for each node. */
+    /** The open polls by node uid. A new poll from a node ends its previous one. */
     private final Map<Long, Waiting<LockGrants>> pendingPolls = new HashMap<>();
 
     private boolean isPollTimerSet;
 
-    /** States all claims of a node. */
+    /** Replaces all claims of a node, unless the version is outdated. */
     @Wire("Update")
     record Update(long node, long version, List<LockClaim> claims) implements Request<LockEntity, LockGrants> {}
 
-    /** Waits until the node has a grant after the last one that it knows. */
+    /** A long poll that returns when the node has a grant with a token above the highest one it has seen. */
     @Wire("Poll")
     record Poll(long node, long knownToken) implements Request<LockEntity, LockGrants> {}
 
-    /** Answers all polls. */
+    /** Ends all open polls. Sent by the poll timer, and when a node has terminated. */
     @Wire("Wake")
     record Wake() implements Request<LockEntity, Void> {}
 
@@ -60,7 +63,8 @@ final class LockEntity extends DurableEntity<LockEntity, LockState> {
     }
 
     private Effect<LockGrants> onPoll(Poll poll) {
-        membership.subscribeToTerminations(id()); // before the look at the members, so that no end falls in between
+        membership.subscribeToTerminations(
+                id()); // Subscribe before checking the membership, so that no termination is missed in between.
         if (!isPollTimerSet) {
             isPollTimerSet = true;
             timers().after("polls", MAX_POLL_DURATION, new Wake());
@@ -72,7 +76,11 @@ final class LockEntity extends DurableEntity<LockEntity, LockState> {
                 : saveAndReply(poll.node(), newState);
     }
 
-    /** The stored token orders the grants. The clock only keeps tokens growing where a store has lost its last writes, or comes from a backup. */
+    /**
+     * Removes the claims of terminated nodes and grants as many waiting claims as possible. The stored token orders the
+     * grants. The clock is only a lower bound, which keeps tokens increasing if the store loses its last writes or is
+     * restored from a backup.
+     */
     private LockState grantWaitingClaims(LockState lockState) {
         Comparator<LockClaim> order = LockKind.LEADER.matchesEntityId(id())
                 ? LeaderCandidate.successionOrder(membership.leaderCandidates())

@@ -4,11 +4,12 @@ import dev.muster.sharding.Wire;
 import java.util.List;
 
 /**
- * What a lock answers to a node.
+ * A lock entity's reply to a node.
  *
  * @param own the granted claims of that node
- * @param holder the uid of a node that holds permits; 0 if none does
- * @param isSettled false while the lock finds out whether a node with a claim has ended, so that a claim which waits now may not have to
+ * @param holder the uid of a node that holds permits, or 0 if none does
+ * @param isSettled false while the lock is still checking whether a node with a claim has terminated; a claim that is
+ *     waiting now may then be granted shortly
  */
 @Wire("Grants")
 record LockGrants(List<LockClaim> own, long holder, boolean isSettled) {}

@@ -1,12 +1,12 @@
 package dev.muster.runtime.coordination;
 
-/** What a {@link LockEntity} stands for. Each kind has names of its own. */
+/** The purpose of a {@link LockEntity}. Each kind has its own namespace. */
 enum LockKind {
     LOCK("lock:"),
     SEMAPHORE("semaphore:"),
     LEADER("leader:");
 
-    /** Part of the stored ids. */
+    /** The prefix of the entity id. It is stored, so it must not change. */
     private final String prefix;
 
     LockKind(String prefix) {

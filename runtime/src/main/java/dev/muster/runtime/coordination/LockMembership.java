@@ -16,19 +16,26 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Member;
 import org.jspecify.annotations.Nullable;
 
-/** What the locks on this node know of the nodes that claim them, each by the uid of its run. {@link LockMembershipActor} keeps it up to date. Thread safe. */
+/**
+ * The view of cluster membership that the lock entities on this node share. It records which nodes, identified by uid,
+ * are members and which have terminated, so that their claims can be dropped. {@link LockMembershipActor} keeps it up
+ * to date. Thread safe.
+ */
 final class LockMembership {
-    /** An end that is forgotten is found out again. */
+    /** Evicting an entry is harmless, because the termination is detected again when needed. */
     private static final int MAX_TERMINATED_NODES = 10_000;
 
     private final Map<Long, Member> membersByUid = new ConcurrentHashMap<>();
     private final Set<Long> terminatedUids = new LinkedHashSet<>();
-    /** The ids of the locks on this node that somebody waits for. */
+    /** The ids of the lock entities on this node that have waiters. */
     private final Set<String> subscribedLockIds = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable ActorRef actor;
 
-    /** Follows the cluster of a node, in place of any that was given up before it had joined. */
+    /**
+     * Starts tracking the membership of a node's cluster. This replaces the state of any earlier start attempt that was
+     * abandoned before it joined.
+     */
     void startTracking(ActorSystem<?> system, Sharding sharding) {
         membersByUid.clear();
         Props props = Props.create(
@@ -40,7 +47,10 @@ final class LockMembership {
         return membersByUid.containsKey(nodeUid);
     }
 
-    /** Whether it is certain that a node can never act again. Of one that is unknown here, this begins to find it out. */
+    /**
+     * Returns whether it is certain that a node can never act again. For an unknown node, this returns false and starts
+     * a check in the background.
+     */
     synchronized boolean isKnownTerminated(long nodeUid) {
         boolean isKnownTerminated = terminatedUids.contains(nodeUid);
         ActorRef trackingActor = actor;
@@ -50,7 +60,7 @@ final class LockMembership {
         return isKnownTerminated;
     }
 
-    /** The members, the oldest first. */
+    /** Returns all members as leader candidates, oldest first. */
     List<LeaderCandidate> leaderCandidates() {
         return membersByUid.values().stream()
                 .sorted(Member.ageOrdering())
@@ -59,7 +69,7 @@ final class LockMembership {
                 .toList();
     }
 
-    /** A node as an error message names it. */
+    /** Returns a node's address, or a placeholder if it is not a member, for use in messages. */
     String describeNode(long nodeUid) {
         Member member = membersByUid.get(nodeUid);
         return member == null
@@ -67,7 +77,7 @@ final class LockMembership {
                 : MembershipView.toNodeId(member.uniqueAddress()).address();
     }
 
-    /** Has a lock woken when a node ends. */
+    /** Subscribes a lock entity to be notified once, when the next node terminates. */
     void subscribeToTerminations(String lockId) {
         subscribedLockIds.add(lockId);
     }
@@ -84,7 +94,10 @@ final class LockMembership {
         membersByUid.remove(nodeUid);
     }
 
-    /** Notes that a node has ended, and returns the ids of the locks to wake. */
+    /**
+     * Records that a node has terminated. Returns the ids of the lock entities to notify, and removes their
+     * subscriptions.
+     */
     synchronized List<String> markTerminated(long nodeUid) {
         terminatedUids.add(nodeUid);
         if (terminatedUids.size() > MAX_TERMINATED_NODES) {

@@ -14,10 +14,11 @@ import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
 
 /**
- * Finds out which nodes have ended.
+ * Keeps {@link LockMembership} up to date and determines which nodes have terminated.
  *
- * <p>A node with a claim may be unknown here because it was removed long ago, or because the event of its joining is still on its way. It was up when it
- * made the claim, so all members that host entities had it in their gossip. If it is missing from a state that Pekko is asked for afterwards, it was
+ * <p>A node with a claim can be unknown here for two reasons: it was removed long ago, or its join event has not
+ * arrived yet. The node was up when it made the claim, so every member that hosts entities already had it in its gossip
+ * state. This actor therefore requests a fresh cluster state from Pekko. If the node is missing from that state, it was
  * removed.
  */
 final class LockMembershipActor extends AbstractActor {
@@ -26,10 +27,9 @@ final class LockMembershipActor extends AbstractActor {
     private final Sharding sharding;
     private final Cluster cluster = Cluster.get(getContext().getSystem());
     private final Set<Long> uidsBeingChecked = new HashSet<>();
-    /** Those of them for which Pekko's state is to come, in the order in which it does. */
+    /** The nodes for which a cluster state has been requested, in the order in which the replies will arrive. */
     private final Queue<Long> uidsAwaitingState = new ArrayDeque<>();
 
-    /** Asks whether a node has ended. */
     record CheckTermination(long nodeUid) {}
 
     private record NodeTerminated(long nodeUid) {}
@@ -70,7 +70,11 @@ final class LockMembershipActor extends AbstractActor {
         }
     }
 
-    /** A state without this node says nothing about others. A removed node is waited for as long as it is before its shards are given away. */
+    /**
+     * Decides from a fresh cluster state whether a node was removed. A state that lacks the local node proves nothing
+     * about other nodes. A removed node counts as terminated only after the same delay that precedes the reallocation
+     * of its shards.
+     */
     private void onClusterState(long nodeUid, ClusterEvent.CurrentClusterState state) {
         Set<Long> memberUids = new HashSet<>();
         state.getMembers().forEach(member -> memberUids.add(LockMembership.uidOf(member)));
@@ -87,7 +91,10 @@ final class LockMembershipActor extends AbstractActor {
                         lease.othersEnded().thenRun(() -> self.tell(new NodeTerminated(nodeUid), ActorRef.noSender())));
     }
 
-    /** A lock that does not get the request wakes by its timer. */
+    /**
+     * Notifies the subscribed lock entities. A lost notification is harmless, because their poll timers have the same
+     * effect.
+     */
     private void onNodeTerminated(long nodeUid) {
         uidsBeingChecked.remove(nodeUid);
         membership

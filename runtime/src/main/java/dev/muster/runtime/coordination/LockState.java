@@ -12,21 +12,21 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
 /**
- * The stored state of a lock, a semaphore or an election, and its rules.
+ * The stored state of a lock, a semaphore or a leader election, with the rules for granting claims.
  *
- * <p>A node does not ask to acquire or to release. It states all its claims under a version that grows, so a request that comes twice or late changes
- * nothing.
+ * <p>There are no separate acquire and release requests. A node always sends the full list of its claims with an
+ * increasing version, so a duplicate or delayed request changes nothing.
  *
- * @param lastToken the highest token given so far
- * @param claims holders and waiters, in the order of their arrival
- * @param versions for each node that has not ended, the version of what it has stated last
+ * @param lastToken the highest fencing token issued so far
+ * @param claims the granted and waiting claims, in order of arrival
+ * @param versions the version of the last update from each node that has not terminated, by node uid
  */
 @Pure
 @Wire("LockState")
 record LockState(long lastToken, List<LockClaim> claims, Map<Long, Long> versions) {
     static final LockState EMPTY = new LockState(0, List.of(), Map.of());
 
-    /** Leaves waiters in the order of their arrival. */
+    /** Treats all claims as equal, so that a stable sort keeps them in order of arrival. */
     static final Comparator<LockClaim> BY_ARRIVAL = Comparator.comparingInt(claim -> 0);
 
     LockState {
@@ -34,7 +34,10 @@ record LockState(long lastToken, List<LockClaim> claims, Map<Long, Long> version
         versions = Collections.unmodifiableMap(new TreeMap<>(versions));
     }
 
-    /** With exactly these claims of a node. Those that it had before keep their places and tokens. */
+    /**
+     * Replaces the claims of one node, unless the version is outdated. Claims that already existed keep their queue
+     * positions and tokens.
+     */
     LockState withNodeClaims(long nodeUid, long version, List<LockClaim> nodeClaims) {
         if (version <= versions.getOrDefault(nodeUid, 0L)) {
             return this;
@@ -53,7 +56,7 @@ record LockState(long lastToken, List<LockClaim> claims, Map<Long, Long> version
         return new LockState(lastToken, newClaims, newVersions);
     }
 
-    /** Without the nodes that can never act again. */
+    /** Removes the claims and versions of nodes that can never act again. */
     LockState withoutTerminatedNodes(LongPredicate isTerminated) {
         Map<Long, Long> remainingVersions = new TreeMap<>(versions);
         if (!remainingVersions.keySet().removeIf(isTerminated::test)) {
@@ -68,10 +71,11 @@ record LockState(long lastToken, List<LockClaim> claims, Map<Long, Long> version
     }
 
     /**
-     * With waiters served up to the first that does not fit; nobody passes that one. Where claims disagree about the capacity, as those of two releases
-     * may, the smallest among the holders counts.
+     * Grants waiting claims in order, stopping at the first one that does not fit; later claims never overtake it. If
+     * claims specify different capacities, as two releases might, the smallest capacity among the would-be holders
+     * applies.
      *
-     * @param minToken no new token is lower
+     * @param minToken the lower bound for new tokens
      */
     LockState grantWaitingClaims(Comparator<LockClaim> order, long minToken) {
         List<LockClaim> holdersFirst = new ArrayList<>(claims);
@@ -95,7 +99,7 @@ record LockState(long lastToken, List<LockClaim> claims, Map<Long, Long> version
         return token == lastToken ? this : new LockState(token, newClaims, versions);
     }
 
-    /** What a node is told. */
+    /** Builds the reply to a node's update or poll. */
     LockGrants grantsForNode(long nodeUid, LongPredicate isMember) {
         List<LockClaim> granted = claims.stream().filter(LockClaim::isGranted).toList();
         return new LockGrants(
@@ -104,7 +108,7 @@ record LockState(long lastToken, List<LockClaim> claims, Map<Long, Long> version
                 claims.stream().allMatch(claim -> isMember.test(claim.node())));
     }
 
-    /** Whether a node holds permits with a later token than this. */
+    /** Returns whether the node has a granted claim whose token is higher than the given one. */
     boolean hasGrantAfterToken(long nodeUid, long token) {
         return claims.stream().anyMatch(claim -> claim.node() == nodeUid && claim.token() > token);
     }

@@ -5,11 +5,25 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The locks and semaphores of a cluster. Waiters are served in the order of their arrival. Locks are not reentrant, neither on one node nor across
- * nodes: a holder that asks again waits for itself. Thread safe; calls block, so never make them in an entity's handler.
+ * Provides the cluster's distributed locks and semaphores. Get it from {@code Node.locks()}, which requires
+ * {@code coordination()} on the node's builder.
  *
- * <p>A name has 1 to 200 characters. Calls fail with {@link Overloaded} when 1000 others of this node hold the name or wait for it, and with {@link
- * IllegalStateException} when the node stops.
+ * <pre>{@code
+ * try (Lock lock = node.locks().acquire("bills", Duration.ofSeconds(10))) {
+ *     sendBills(lock.token()); // at most one holder in the cluster
+ * }
+ * }</pre>
+ *
+ * <p>Locks are fair: waiters are served in order of arrival. They are not reentrant, on one node or across nodes, so a
+ * holder that acquires a lock again waits for itself. They do not expire, but are released when the holder's node is
+ * removed from the cluster.
+ *
+ * <p>A name has 1 to 200 characters; any other name causes an {@link IllegalArgumentException}. An attempt to acquire
+ * fails with {@link Overloaded} if 1000 callers on this node already hold or wait for that name, or if the node already
+ * holds or waits for 100,000 names. It fails with {@link IllegalStateException} if the node is stopping.
+ *
+ * <p>Thread safe. Acquiring and releasing block, so do not do either directly in an entity's handler; use
+ * {@code pipeBlocking}.
  */
 public final class Locks {
     private final LockClient client;
@@ -19,28 +33,37 @@ public final class Locks {
     }
 
     /**
-     * Waits for a lock.
+     * Acquires a lock, blocking until it is granted or the timeout expires.
      *
-     * @param timeout how long at most, including the round trip; positive
-     * @throws NotAcquired when the time is up, or the thread is interrupted
+     * @param name the lock's name
+     * @param timeout the maximum time to wait, including the network round trip; must be positive
+     * @return the lock, which the caller must close
+     * @throws NotAcquired if the timeout expires or the thread is interrupted
      */
     public Lock acquire(String name, Duration timeout) {
         return semaphoreForLock(name).acquire(1, timeout);
     }
 
     /**
-     * Takes a lock if nobody holds it or has asked for it first; empty otherwise.
+     * Acquires a lock only if it is free and no other caller is waiting for it. This blocks for the network round trip,
+     * but does not wait for a holder.
      *
-     * @throws NotAcquired when the cluster does not say within 30 seconds, or the thread is interrupted
+     * @param name the lock's name
+     * @return the lock, which the caller must close, or an empty {@code Optional} if it is not available
+     * @throws NotAcquired if the cluster does not reply within 30 seconds, or the thread is interrupted
      */
     public Optional<Lock> tryAcquire(String name) {
         return semaphoreForLock(name).tryAcquire(1);
     }
 
     /**
-     * A semaphore. It has nothing to do with a lock of the same name.
+     * Returns a handle to a semaphore. This is a local operation. A semaphore is independent of a lock with the same
+     * name.
      *
-     * @param permits how many there are, at least 1. Where callers disagree, the lowest number among those that would hold permits together counts
+     * @param name the semaphore's name
+     * @param permits the total number of permits, at least 1. If callers specify different totals, the lowest total
+     *     among the callers that would hold permits at the same time applies
+     * @throws IllegalArgumentException if the name is invalid or {@code permits} is less than 1
      */
     public Semaphore semaphore(String name, int permits) {
         if (permits < 1) {

@@ -8,8 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The claims of one node on one lock. It states them until the lock has confirmed them, and then keeps one poll open for as long as one of them waits.
- * Changes that come while a statement is under way travel together in the next. Not thread safe: {@link LockClient} guards it.
+ * The client-side state machine for one node's claims on one lock. It resends the full list of claims until the lock
+ * entity confirms it, and then keeps one long poll open as long as any claim is waiting. Changes made while an update
+ * is in flight are combined into the next update. Not thread safe; {@link LockClient} guards it.
  */
 @Pure
 final class NodeClaims {
@@ -21,34 +22,39 @@ final class NodeClaims {
     private long knownToken;
     private long requestCount;
     private long backoffMillis;
-    /** The request whose answer counts. */
+    /** The current request. Replies to any other request are ignored. */
     private @Nullable SendRequest requestInFlight;
 
-    /** What is to be done. */
+    /** An action for {@link LockClient} to perform. */
     sealed interface Output {}
 
     /**
-     * Asks the lock after a pause, and comes back with {@link #onReply} or {@link #onRequestFailed}.
+     * Sends a request to the lock entity after a delay. The result must be passed to {@link #onReply} or
+     * {@link #onRequestFailed}.
      *
-     * @param isPoll whether the lock has this version already, and may keep its answer until it has a grant after {@code knownToken}
+     * @param isPoll whether this is a long poll rather than an update. The entity then already has this version, and
+     *     may hold its reply until there is a grant with a token above {@code knownToken}
      */
     record SendRequest(
             long serial, long version, List<LockClaim> claims, boolean isPoll, long knownToken, long delayMillis)
             implements Output {}
 
-    /** A claim has its permits. */
+    /** Reports that a claim has been granted. */
     record Granted(long claimNumber, long token) implements Output {}
 
-    /** All changes up to this version are stored, and claims among them that were not granted have to wait. */
+    /** Reports that all changes up to this version are stored. Claims among them that were not granted have to wait. */
     record Confirmed(long version) implements Output {}
 
-    /** Adds a claim. Its number is the new version, and must be higher than any that this node has used for the lock. */
+    /**
+     * Adds a claim. Its number becomes the new version, so it must be higher than any version that this node has used
+     * for the lock.
+     */
     List<Output> addClaim(LockClaim claim) {
         openClaims.put(claim.number(), claim);
         return onClaimsChanged(claim.number());
     }
 
-    /** Releases a claim, or gives up waiting. */
+    /** Releases a granted claim or withdraws a waiting one. */
     List<Output> removeClaim(long claimNumber, long nextVersion) {
         openClaims.remove(claimNumber);
         return onClaimsChanged(nextVersion);
@@ -83,7 +89,7 @@ final class NodeClaims {
         return outputs;
     }
 
-    /** The request may or may not have been carried out. */
+    /** Resends all claims after a backoff, because the failed request may or may not have been executed. */
     List<Output> onRequestFailed(SendRequest request) {
         if (!request.equals(requestInFlight)) {
             return List.of();
@@ -92,12 +98,12 @@ final class NodeClaims {
         return List.of(startUpdateRequest(backoffMillis));
     }
 
-    /** The claims that hold or wait, in the order in which they were made. */
+    /** Returns the granted and waiting claims, in the order in which they were added. */
     List<LockClaim> openClaims() {
         return List.copyOf(openClaims.values());
     }
 
-    /** Whether it has no claims, and the lock knows that. */
+    /** Returns whether there are no claims and the lock entity has confirmed that. */
     boolean isIdle() {
         return openClaims.isEmpty() && requestInFlight == null;
     }

@@ -4,11 +4,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call of this node that holds a lock, permits or a term, or waits for them; for operators.
+ * Describes a lock, semaphore or leadership that this node holds or waits for. The admin API serves it as JSON, so the
+ * component names must not change.
  *
- * @param kind lock, semaphore or leader
- * @param token the fencing token; null while it waits
- * @param waitsFor a member that held it when this node was told last; null if this call holds it, or nobody is known to
+ * @param kind {@code lock}, {@code semaphore} or {@code leader}
+ * @param token the fencing token, or null while the claim is waiting
+ * @param waitsFor the address of a holder according to the last reply; null if this claim is granted or no holder is
+ *     known
  */
 public record OpenClaim(
         String kind,
@@ -16,7 +18,7 @@ public record OpenClaim(
         int permits,
         @Nullable Long token,
         @Nullable String waitsFor) {
-    /** Those of the node that has these locks, in no order. */
+    /** Returns the open claims of the local node, in no particular order. */
     public static List<OpenClaim> listAll(Locks locks) {
         return locks.client().listOpenClaims();
     }

@@ -5,7 +5,19 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Future;
 
-/** A number of permits that all nodes share, under the rules of {@link Locks}. Nobody passes a waiter, even if fewer permits would do. Thread safe. */
+/**
+ * A distributed semaphore: a fixed number of permits that all nodes share. Get it from {@link Locks#semaphore}.
+ *
+ * <pre>{@code
+ * Semaphore exports = node.locks().semaphore("exports", 5);
+ * try (Lock permits = exports.acquire(2, Duration.ofSeconds(10))) {
+ *     runExport();
+ * }
+ * }</pre>
+ *
+ * <p>The rules and limits described in {@link Locks} apply. Waiters are served strictly in order, so a request for few
+ * permits never overtakes a waiting request for more. Thread safe; the methods block.
+ */
 public final class Semaphore {
     private final LockClient client;
     private final String lockId;
@@ -17,7 +29,15 @@ public final class Semaphore {
         this.capacity = capacity;
     }
 
-    /** Waits for so many permits, and takes them all at once; see {@link Locks#acquire}. */
+    /**
+     * Acquires the given number of permits all at once, blocking until they are granted or the timeout expires.
+     *
+     * @param permits the number of permits, from 1 to the semaphore's total
+     * @param timeout the maximum time to wait, including the network round trip; must be positive
+     * @return a handle that releases the permits when it is closed
+     * @throws NotAcquired if the timeout expires or the thread is interrupted
+     * @throws IllegalArgumentException if an argument is out of range
+     */
     public Lock acquire(int permits, Duration timeout) {
         if (Objects.requireNonNull(timeout, "the time to wait must not be null").compareTo(Duration.ZERO) <= 0) {
             throw new IllegalArgumentException(
@@ -27,7 +47,16 @@ public final class Semaphore {
         return awaitGrant(ticket, ticket.token(), timeout).orElseThrow();
     }
 
-    /** Takes so many permits if they are free and nobody waits; see {@link Locks#tryAcquire}. */
+    /**
+     * Acquires the given number of permits only if they are free and no other caller is waiting. This blocks for the
+     * network round trip, but does not wait for holders.
+     *
+     * @param permits the number of permits, from 1 to the semaphore's total
+     * @return a handle that releases the permits when it is closed, or an empty {@code Optional} if they are not
+     *     available
+     * @throws NotAcquired if the cluster does not reply within 30 seconds, or the thread is interrupted
+     * @throws IllegalArgumentException if {@code permits} is out of range
+     */
     public Optional<Lock> tryAcquire(int permits) {
         LockClient.ClaimTicket ticket = submitClaim(permits);
         return awaitGrant(ticket, ticket.decided(), Coordination.DEFAULT_TIMEOUT);
@@ -52,7 +81,8 @@ public final class Semaphore {
         if (ticket.token().getNow(0L) != 0) {
             return Optional.of(new Lock(client, ticket));
         }
-        client.releaseAndWait(ticket); // or the next caller could find the lock granted to this one
+        // Wait for the release, or the next caller could find the lock granted to this abandoned claim.
+        client.releaseAndWait(ticket);
         client.requireRunning();
         return Optional.empty();
     }

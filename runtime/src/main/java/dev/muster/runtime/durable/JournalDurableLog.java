@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 import scala.Option;
 
 /**
- * The log of durable keys as the events of one persistence id, so that it has the journal's fence, backup and rescue, in any store. The id
- * names no type of entity, so nobody else reads these events. Thread safe.
+ * Stores the log of durable keys as the events of a single persistence id. The log thereby gets the journal's fencing,
+ * backup and rescue, on every store. The id belongs to no entity type, so event readers never see these events. Thread
+ * safe.
  */
 public final class JournalDurableLog implements DurableLog {
     private final ExtendedActorSystem system;
@@ -29,7 +30,7 @@ public final class JournalDurableLog implements DurableLog {
     private long openCount;
     private @Nullable ActorRef actor;
     private CompletableFuture<?> pendingCall = CompletableFuture.completedFuture(null);
-    /** Why the latest actor has stopped, once it has. */
+    /** Completes with the cause when the current actor has stopped. */
     private CompletableFuture<Throwable> stopCause =
             CompletableFuture.completedFuture(new IllegalStateException("the log is not open"));
 
@@ -40,19 +41,22 @@ public final class JournalDurableLog implements DurableLog {
 
     private record KeepLast(int records, CompletableFuture<Void> done) {}
 
-    /** That of a cluster, in the journal of an actor system. Only a node with a lease opens it, so never one of a second cluster. */
+    /**
+     * Creates the log of a cluster in the actor system's journal. The log opens only while the node has a lease, so a
+     * node of a second cluster cannot take it over.
+     */
     public JournalDurableLog(ClassicActorSystemProvider system, NodeLease lease, String clusterName) {
         this.lease = lease;
         this.system = (ExtendedActorSystem) system.classicSystem();
         this.persistenceId = persistenceId(clusterName);
     }
 
-    /** The id under which the log of a cluster is stored. */
+    /** Returns the persistence id under which a cluster's log is stored. */
     public static String persistenceId(String clusterName) {
         return "muster:durable-keys:" + clusterName;
     }
 
-    /** A journal takes the fence when an actor recovers, so each opening is a new one. */
+    /** Starts a new actor on every call, because the journal fence is acquired only when an actor recovers. */
     @Override
     public synchronized CompletionStage<List<byte[]>> open() {
         if (actor != null && !stopCause.isDone()) {
@@ -99,7 +103,10 @@ public final class JournalDurableLog implements DurableLog {
         stopCause.complete(cause);
     }
 
-    /** Stops at the first failure, which the open call then tells. */
+    /**
+     * The persistent actor behind the log. It stops on the first failure, and the pending call then fails with that
+     * cause.
+     */
     private final class LogActor extends AbstractPersistentActor {
         private final List<byte[]> records = new ArrayList<>();
         private CompletableFuture<Void> pendingDeletion = new CompletableFuture<>();

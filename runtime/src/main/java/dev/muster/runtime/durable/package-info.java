@@ -1,4 +1,4 @@
-/** Keeps durable replicated data in the journal. */
+/** Stores durable replicated data in the journal. */
 @NullMarked
 package dev.muster.runtime.durable;
 

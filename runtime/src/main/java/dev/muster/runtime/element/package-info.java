@@ -1,4 +1,4 @@
-/** Lets replicated data use the encoding of entities. */
+/** Lets replicated data encode its elements with the entity codec. */
 @NullMarked
 package dev.muster.runtime.element;
 

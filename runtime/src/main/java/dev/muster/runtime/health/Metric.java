@@ -5,20 +5,22 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A figure of a node at one moment, or several that one label tells apart.
+ * A snapshot of one metric, with either a single value or one value for each value of a label.
  *
- * @param name as Prometheus has it; that of a counter ends in {@code _total}
- * @param help a sentence that says what it is
- * @param label what tells the values apart; empty if there is only one
- * @param values by the value of the label; the only one stands under the empty text
+ * @param name the Prometheus name; a counter's name ends in {@code _total}
+ * @param help a one-sentence description
+ * @param label the name of the label; empty if the metric has a single value
+ * @param values the values by label value; a single value is stored under the empty string
  */
 public record Metric(String name, String help, String label, SortedMap<String, Double> values) {
-    /** Copies the values. */
+    /** Creates a metric with an unmodifiable copy of the values. */
     public Metric {
         values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
     }
 
-    /** Whether it only grows while the process lives. */
+    /**
+     * Returns whether this metric is a counter, which only increases while the process runs. Otherwise it is a gauge.
+     */
     public boolean isCounter() {
         return name.endsWith("_total");
     }

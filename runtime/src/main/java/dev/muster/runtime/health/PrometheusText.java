@@ -5,16 +5,19 @@ import java.util.Locale;
 import java.util.SortedMap;
 
 /**
- * Writes figures in Prometheus' text format 0.0.4. Labels must come from small fixed sets, never from entity ids. Not thread
- * safe: made for one page.
+ * Builds a page in the Prometheus text exposition format, version 0.0.4.
+ *
+ * <p>Metric names must match {@code muster_[a-z0-9_]+}; any other name causes an {@link IllegalArgumentException}.
+ * Label values must come from small, fixed sets, and never from entity ids. An instance builds one page and is not
+ * thread safe.
  */
 public final class PrometheusText {
     private final StringBuilder text = new StringBuilder();
 
-    /** An empty page. */
+    /** Creates an empty page. */
     public PrometheusText() {}
 
-    /** The page that shows {@code metrics}. */
+    /** Returns {@code metrics} in the Prometheus text format. */
     public static String of(List<Metric> metrics) {
         PrometheusText page = new PrometheusText();
         for (Metric metric : metrics) {
@@ -28,36 +31,51 @@ public final class PrometheusText {
         return page.text();
     }
 
-    /** A value that goes up and down. */
+    /** Appends a gauge with a single value, and returns this page. */
     public PrometheusText gauge(String name, String help, double value) {
         return appendHeader(name, help, "gauge").appendSample(name, "", value);
     }
 
-    /** A whole value that goes up and down. */
+    /** Appends a gauge with a single integer value, and returns this page. */
     public PrometheusText gauge(String name, String help, long value) {
         return gauge(name, help, (double) value);
     }
 
-    /** A value that only grows while the process lives; its name ends in {@code _total}. */
+    /**
+     * Appends a counter with a single value, and returns this page.
+     *
+     * @throws IllegalArgumentException if the name does not end in {@code _total}
+     */
     public PrometheusText counter(String name, String help, long value) {
         requireCounterSuffix(name);
         return appendHeader(name, help, "counter").appendSample(name, "", (double) value);
     }
 
-    /** A gauge of several values, told apart by one label. */
+    /**
+     * Appends a gauge with one sample per label value, and returns this page.
+     *
+     * @param label the name of the label
+     * @param values the samples by label value
+     */
     public PrometheusText gauges(String name, String help, String label, SortedMap<String, ? extends Number> values) {
         appendHeader(name, help, "gauge");
         return appendSamples(name, label, values);
     }
 
-    /** A counter of several values, told apart by one label; its name ends in {@code _total}. */
+    /**
+     * Appends a counter with one sample per label value, and returns this page.
+     *
+     * @param label the name of the label
+     * @param values the samples by label value
+     * @throws IllegalArgumentException if the name does not end in {@code _total}
+     */
     public PrometheusText counters(String name, String help, String label, SortedMap<String, ? extends Number> values) {
         requireCounterSuffix(name);
         appendHeader(name, help, "counter");
         return appendSamples(name, label, values);
     }
 
-    /** The page so far. */
+    /** Returns the text that has been appended so far. */
     public String text() {
         return text.toString();
     }
@@ -88,7 +106,7 @@ public final class PrometheusText {
         return this;
     }
 
-    @SuppressWarnings("UnusedReturnValue") // chained by some callers only
+    @SuppressWarnings("UnusedReturnValue") // only some callers chain the result
     private PrometheusText appendSample(String name, String labels, double value) {
         boolean isWhole = value == Math.rint(value) && Math.abs(value) < 1e15;
         text.append(name).append(labels).append(' ');

@@ -5,39 +5,53 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
-/** The conditions under which a node can serve, asked anew each time. Any thread may add and ask. */
+/**
+ * The checks that decide whether a node is ready to serve, as reported by {@code /ready} and the metric
+ * {@code muster_ready}. A node registers its built-in checks, and an application can add more:
+ *
+ * <pre>{@code
+ * node.readiness().require("cache-warm", () -> cache.isWarm() ? Optional.empty() : Optional.of("the cache is loading"));
+ * }</pre>
+ *
+ * <p>Results are not cached: every query runs all checks. This class is thread safe.
+ */
 public final class Readiness {
     private final List<Check> checks = new CopyOnWriteArrayList<>();
 
-    /** No conditions: ready. */
+    /** Creates an instance without checks, which reports that it is ready. */
     public Readiness() {}
 
     /**
-     * Adds a condition.
+     * Adds a check.
      *
-     * @param name a short name in lower case with dashes
-     * @param fault says what is wrong, or nothing if all is well; must be quick
+     * @param name a short name in lower case with dashes, such as {@code cache-warm}
+     * @param fault returns a description of the problem, or an empty value if the check passes; it runs on the thread
+     *     that calls {@link #faults}, and must return quickly
+     * @return this instance
      */
     public Readiness require(String name, Supplier<Optional<String>> fault) {
         checks.add(new Check(name, fault));
         return this;
     }
 
-    /** The names of all conditions. */
+    /** Returns the names of all checks, in the order in which they were added. */
     public List<String> checks() {
         return checks.stream().map(Check::name).toList();
     }
 
-    /** What keeps the node from serving; empty if it is ready. A check that throws has failed. */
+    /**
+     * Runs all checks and returns those that fail; the list is empty if the node is ready. A check that throws a
+     * {@link RuntimeException} counts as failed.
+     */
     public List<Fault> faults() {
         return checks.stream().flatMap(check -> check.run().stream()).toList();
     }
 
     /**
-     * One failing condition.
+     * A failed readiness check.
      *
-     * @param check the condition's name
-     * @param detail what is wrong, for people
+     * @param check the name of the check
+     * @param detail a human-readable description of the problem
      */
     public record Fault(String check, String detail) {}
 

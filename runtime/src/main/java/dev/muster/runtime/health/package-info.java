@@ -1,4 +1,4 @@
-/** Whether a node is ready to serve, and the figures it publishes about itself. */
+/** A node's readiness checks and metrics. */
 @NullMarked
 package dev.muster.runtime.health;
 

@@ -9,13 +9,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Which stores a node goes by while their files change. New files are taken once they have been the same at two looks in a row, so that
- * nobody is warned of a copy that is under way. What cannot be used is refused with one warning. One thread at a time looks; any may ask for
- * the stores.
+ * Reloads a node's TLS stores when their files change.
+ *
+ * <p>Changed files are loaded only after two consecutive polls have read the same content, so that a copy in progress
+ * causes no warning. Unusable files are rejected with a single warning, and the previous stores stay in use. Polls are
+ * serialized; any thread may read the current stores.
  */
 final class CertificateReloader {
     private static final Logger LOG = OneLineLogger.of(NodeCertificates.class);
-    /** For those who look at their logs once a week. */
+    /** Long enough for an operator who reads the logs only once a week. */
     private static final Duration EXPIRY_WARNING_PERIOD = Duration.ofDays(14);
 
     private static final Duration WARNING_INTERVAL = Duration.ofDays(1);
@@ -24,13 +26,16 @@ final class CertificateReloader {
     private volatile TlsStores stores;
     private TlsStores.FileSnapshot lastContents;
     private boolean isEvaluated = true;
-    /** Refused only because its time has not come, as when the authority's clock is ahead. */
+    /**
+     * Stores that were rejected only because their certificate is not valid yet, as when the authority's clock is
+     * ahead. They are tried again once it is valid.
+     */
     private @Nullable TlsStores notYetValid;
 
     private Instant nextWarning = Instant.MIN;
 
     /**
-     * Begins with what the files have now.
+     * Loads the current content of the files.
      *
      * @throws StartFailure if they cannot be opened
      */
@@ -40,12 +45,12 @@ final class CertificateReloader {
         this.stores = new TlsStores(lastContents, tls.password().get());
     }
 
-    /** What new connections are made with. */
+    /** Returns the stores for new connections. */
     TlsStores stores() {
         return stores;
     }
 
-    /** Reads the files, and warns if the certificate in use is near its end. */
+    /** Reads the files, reloads them if they have changed, and warns if the certificate in use expires soon. */
     synchronized void poll(Instant now) {
         TlsStores.FileSnapshot fileSnapshot = TlsStores.FileSnapshot.readConsistently(tls);
         if (!fileSnapshot.equals(lastContents)) {
@@ -66,7 +71,7 @@ final class CertificateReloader {
             notYetValid = hasValidityStarted(candidate, now) ? null : candidate;
             candidate.requireUsable(now);
             switchTo(candidate, now);
-        } catch (RuntimeException e) { // of any kind, or there would be no next look
+        } catch (RuntimeException e) { // catch everything, or the scheduler would stop polling
             LOG.warn("Keeping the previous TLS stores, because the new ones cannot be used: {}", e.getMessage());
         }
     }

@@ -5,7 +5,9 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 
-/** Explains a refusal that is due to a certificate's usage extensions (RFC 5280, sections 4.2.1.3 and 4.2.1.12). */
+/**
+ * Explains why a certificate is rejected because of its key usage extensions (RFC 5280, sections 4.2.1.3 and 4.2.1.12).
+ */
 final class CertificateUsage {
     private static final String ANY_PURPOSE = "2.5.29.37.0";
     private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
@@ -14,7 +16,9 @@ final class CertificateUsage {
 
     private CertificateUsage() {}
 
-    /** Returns why a node cannot use the certificate, and the remedy, as the predicate of a sentence. */
+    /**
+     * Returns why a node cannot use the certificate, with the remedy. The text is phrased to follow "the certificate".
+     */
     static Optional<String> findUsageProblem(X509Certificate certificate) {
         boolean[] keyUsage = certificate.getKeyUsage();
         if (keyUsage != null && !keyUsage[DIGITAL_SIGNATURE]) {

@@ -24,8 +24,9 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Brings a node into its cluster and waits until the node is up. Which cluster that is, {@link ClusterFormation} decides;
- * here contact points are asked who they are, which gives the exact reason when a node does not fit.
+ * Joins a node to its cluster and waits until the node is up. {@link ClusterFormation} decides which cluster to join or
+ * form. Meanwhile, this class runs a {@link JoinHandshake} with the contact points, so that an incompatible node fails
+ * with a precise reason.
  */
 public final class ClusterJoiner {
     private static final long POLL_INTERVAL_MILLIS = 50;
@@ -38,7 +39,7 @@ public final class ClusterJoiner {
     private final boolean hasJournal;
     private volatile boolean isFinished;
 
-    /** Makes the node answer {@code hello} from now on, whoever asks. */
+    /** Creates the joiner. From now on, the node replies to handshake requests with {@code hello}. */
     public ClusterJoiner(
             ActorSystem<?> system, NodeSettings settings, Hello.Response hello, SharedJournalVerifier journalVerifier) {
         this.system = system;
@@ -48,12 +49,12 @@ public final class ClusterJoiner {
     }
 
     /**
-     * Joins or forms a cluster and waits for the node to be up, until {@code deadline} at most.
+     * Joins or forms a cluster, and blocks until this node is up or the deadline expires.
      *
      * @param self this node
      * @param up completes when this node is up
-     * @throws StartFailure if a contact point does not fit, none answers, or there is no cluster in time
-     * @throws JoinDeadline.ClusterDissolvedException if the cluster that this node was to form or join was given up
+     * @throws StartFailure if a contact point is incompatible, or the deadline expires
+     * @throws JoinDeadline.ClusterDissolvedException if the cluster that this node was forming or joining was abandoned
      */
     public void join(NodeId self, CompletionStage<?> up, JoinDeadline deadline) {
         deadline.startIfNotStarted();
@@ -92,7 +93,10 @@ public final class ClusterJoiner {
         }
     }
 
-    /** By members of an earlier release, which do not say more when they are asked. */
+    /**
+     * Returns whether Pekko's join check has rejected this node. This happens with members of an earlier release, whose
+     * handshake response lacks the settings to compare.
+     */
     private boolean wasRejectedByCluster() {
         return CoordinatedShutdown.get(system)
                 .getShutdownReason()
@@ -100,7 +104,7 @@ public final class ClusterJoiner {
                 .isPresent();
     }
 
-    /** Nodes that share a store have it keep the record of their cluster. */
+    /** If the nodes share a store, it holds the cluster record and acts as the witness of formation. */
     private ClusterFormation startFormation(FormationSettings formation) {
         if (!hasJournal) {
             return ClusterFormation.start(system, formation, this::awaitCompatibleMembers);
@@ -118,7 +122,10 @@ public final class ClusterJoiner {
                 .toArray(CompletableFuture[]::new));
     }
 
-    /** This node may join the members once one of them has said who it is, unless one does not fit. */
+    /**
+     * Completes when enough members have responded to the handshake, so that this node may join them. Retries until
+     * then, and fails if a member is incompatible.
+     */
     private CompletionStage<?> awaitCompatibleMembers(List<NodeId> members) {
         List<ContactPoint> contacts = members.stream().map(NodeId::contactPoint).toList();
         return sendHellos(contacts).thenCompose(ignored -> {

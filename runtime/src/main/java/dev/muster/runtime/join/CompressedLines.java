@@ -12,14 +12,19 @@ import java.util.List;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 
-/** Lines of text as a short value of a setting, as all settings of a node have to fit into one frame. */
+/**
+ * Compresses lines of text into a Base64 string for use as a setting. Pekko's join check sends all settings of a node
+ * in a single frame, so they must be small.
+ */
 public final class CompressedLines {
-    /** More than any protocol has: a frame may be made to grow a thousand times. */
+    /**
+     * Guards against a decompression bomb, since deflated data can expand a thousandfold. No real protocol table is
+     * this large.
+     */
     private static final int MAX_DECOMPRESSED_BYTES = 16 << 20;
 
     private CompressedLines() {}
 
-    /** Packs lines. */
     public static String compress(List<String> lines) {
         ByteArrayOutputStream compressed = new ByteArrayOutputStream();
         try (DeflaterOutputStream out = new DeflaterOutputStream(compressed)) {
@@ -31,9 +36,9 @@ public final class CompressedLines {
     }
 
     /**
-     * Unpacks what {@link #compress} made.
+     * Reverses {@link #compress}.
      *
-     * @throws MalformedFrameException if it is something else
+     * @throws MalformedFrameException if the input is not valid
      */
     static List<String> decompress(String compressed) {
         try (InflaterInputStream in = new InflaterInputStream(

@@ -8,18 +8,17 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The settings by which members decide who survives a partition, and which are therefore the same on all of them. Pekko's check of a join enforces
- * it, but does not tell the node that joins.
+ * A node's values of the downing settings that must be identical on all members, because they decide which side of a
+ * partition survives. Pekko's join check enforces that, but does not report the differing key to the joining node, so
+ * the handshake compares these values first.
  *
- * @param values by key; empty if a node of an earlier release has not said them
+ * @param values the values by key; empty if the node runs an earlier release that does not send them
  */
 public record DowningSettingValues(SortedMap<String, String> values) {
-    /** Copies the map. */
     public DowningSettingValues {
         values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
     }
 
-    /** Those in the whole configuration of a node. */
     public static DowningSettingValues fromConfig(Config config) {
         SortedMap<String, String> values = new TreeMap<>();
         for (String key : SharedDowningKeys.KEYS) {
@@ -28,7 +27,7 @@ public record DowningSettingValues(SortedMap<String, String> values) {
         return new DowningSettingValues(values);
     }
 
-    /** A key that the other node has with another value. */
+    /** Returns the first key that both nodes have, but with different values. */
     Optional<String> firstDifferingKey(DowningSettingValues other) {
         return values.keySet().stream()
                 .filter(key ->

@@ -4,30 +4,34 @@ import java.util.List;
 import org.apache.pekko.actor.DeadLetterSuppression;
 
 /**
- * What two nodes say to each other before one joins the other. Not sent by Java serialization: see {@link HelloSerializer}. A question may
- * reach a node that is still starting, and an answer come too late; either is asked again, so their loss is not worth a line in the log.
+ * The messages of the handshake in which a node checks its compatibility with another before joining it.
+ * {@link HelloSerializer} defines their wire format.
+ *
+ * <p>A request may reach a node that is still starting, and a response may arrive after the timeout. The request is
+ * retried in both cases, so these messages are not logged as dead letters.
  */
 public sealed interface Hello extends DeadLetterSuppression {
-    /** The only version so far. */
+    /** The version of the handshake; there has been only one. */
     int VERSION = 1;
 
     /**
-     * Asks a node who it is.
+     * Requests a node's identity and settings.
      *
-     * @param marker what the asking node has left in its journal; empty if that is none that could be copied
+     * @param marker the marker that the sender has written to its journal; empty unless the journal is a file, which
+     *     could have been copied
      */
     record Request(int version, String marker) implements Hello {}
 
     /**
-     * Says who a node is.
+     * Describes the responding node.
      *
-     * @param clusterName the cluster it belongs to
+     * @param clusterName the name of its cluster
      * @param protocolSummary its protocol table
      * @param shards its number of shards
-     * @param journalIdentity where it writes events
-     * @param version the version of this exchange that it speaks
-     * @param markerStatus whether the mark of the question is in its journal
-     * @param settings those that all members have alike
+     * @param journalIdentity the journal to which it writes
+     * @param version its version of this handshake
+     * @param markerStatus whether it found the request's marker in its own journal
+     * @param settings its values of the downing settings that must be identical on all members
      */
     record Response(
             String clusterName,
@@ -38,34 +42,41 @@ public sealed interface Hello extends DeadLetterSuppression {
             MarkerStatus markerStatus,
             DowningSettingValues settings)
             implements Hello {
-        /** The same to somebody whose mark was looked for. */
+        /** Returns a copy with the result of looking up a request's marker. */
         Response withMarkerStatus(MarkerStatus status) {
             return new Response(clusterName, protocolSummary, shards, journalIdentity, version, status, settings);
         }
     }
 
-    /** Whether a node finds the mark of another in its own journal. */
+    /** Whether a node found the requester's marker in its own journal. */
     enum MarkerStatus {
-        /** It has not looked: there was no mark, it has no file, or it is of an earlier release. */
+        /**
+         * No lookup was made, because the request had no marker, or the node has no journal file or runs an earlier
+         * release.
+         */
         NONE,
-        /** Both have the same journal. */
+        /** The marker was found, so both nodes use the same journal. */
         FOUND,
-        /** One journal is a copy of the other, or another one altogether. */
+        /** The marker was not found, so the journals are unrelated or one is a copy of the other. */
         MISSING,
-        /** Its journal could not be read just now: ask again. */
+        /** The journal could not be read at the moment, so the request must be retried. */
         UNCLEAR
     }
 
-    /** An answer that could not be read: its sender speaks another version of this exchange. */
+    /**
+     * Stands in for a response that could not be decoded, probably because its sender uses another version of the
+     * handshake.
+     */
     record Unreadable(String reason) implements Hello {}
 
     /**
-     * A protocol table, as far as it fits into an answer.
+     * As much of a protocol table as fits into a response.
      *
-     * @param hash the hash of the whole table
-     * @param lines its first lines, sorted; see {@link ProtocolExcerpt}
-     * @param isComplete whether these are all lines
-     * @param supportsMixedReleases whether the node serves beside others with another protocol, which those of the first releases do not
+     * @param hash the hash of the complete table
+     * @param lines the first lines of the table, sorted; see {@link ProtocolExcerpt}
+     * @param isComplete whether {@code lines} covers the complete table
+     * @param supportsMixedReleases whether the node can be in one cluster with nodes that have a different protocol
+     *     table; false for the earliest releases
      */
     record ProtocolSummary(String hash, List<String> lines, boolean isComplete, boolean supportsMixedReleases) {
         public ProtocolSummary {
@@ -74,13 +85,13 @@ public sealed interface Hello extends DeadLetterSuppression {
     }
 
     /**
-     * The journal of a node.
+     * Identifies a node's journal.
      *
-     * @param id the identity of its file; empty if no entity of the node writes events
-     * @param location where it is, for people; empty if the id is
+     * @param id the journal's identity; empty if the node stores nothing
+     * @param location the journal's directory or keyspace, for error messages; empty if {@code id} is empty
      */
     record JournalIdentity(String id, String location) {
-        /** No entity writes events. */
+        /** The value for a node that stores nothing. */
         public static final JournalIdentity NONE = new JournalIdentity("", "");
     }
 }

@@ -12,25 +12,25 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /**
- * Writes and reads {@link Hello} by hand. Both nodes may be of different versions, so a reader takes what it knows from the
- * front of the frame and ignores what follows.
+ * The Pekko serializer for {@link Hello} messages. The two nodes may run different versions, so new fields are only
+ * ever appended, and a reader ignores any bytes after the fields that it supports.
  */
 public final class HelloSerializer extends SerializerWithStringManifest {
     public static final int IDENTIFIER = 47_110;
 
     private static final String REQUEST_MANIFEST = "q";
     private static final String RESPONSE_MANIFEST = "a";
-    /** Any version is read: what this one knows comes first in all of them. */
+    /** Frames of any version are accepted, because every version starts with the fields that this one reads. */
     private static final int MAX_FRAME_VERSION = 255;
 
     private static final int MAX_SHARDS = 1 << 20;
     private static final int MAX_TEXT_BYTES = 1_024;
     private static final int MAX_SETTINGS = 100;
-    /** By their numbers on the wire. */
+    /** The index in this list is the value on the wire. */
     private static final List<Hello.MarkerStatus> MARKER_STATUSES = List.of(
             Hello.MarkerStatus.NONE, Hello.MarkerStatus.FOUND, Hello.MarkerStatus.MISSING, Hello.MarkerStatus.UNCLEAR);
 
-    /** Made by Pekko. */
+    /** Called by Pekko through reflection. */
     public HelloSerializer(ExtendedActorSystem system) {
         system.log().debug("Loaded the serializer for join handshakes");
     }
@@ -68,7 +68,7 @@ public final class HelloSerializer extends SerializerWithStringManifest {
             };
         } catch (MalformedFrameException e) {
             if (manifest.equals(RESPONSE_MANIFEST)) {
-                // Dropping it would look as if nobody had answered.
+                // Do not drop the response, or the seed would be reported as not responding.
                 return new Hello.Unreadable(String.valueOf(e.getMessage()));
             }
             throw new NotSerializableException("malformed join handshake request: " + e.getMessage());
@@ -131,7 +131,7 @@ public final class HelloSerializer extends SerializerWithStringManifest {
                 readSettings(frame));
     }
 
-    /** Earlier releases do not tell them. */
+    /** Returns empty settings for a frame from an earlier release, which does not send them. */
     private static DowningSettingValues readSettings(FrameReader frame) {
         SortedMap<String, String> values = new TreeMap<>();
         int count = frame.remaining() == 0 ? 0 : frame.readCount(MAX_SETTINGS, 2);
@@ -141,7 +141,10 @@ public final class HelloSerializer extends SerializerWithStringManifest {
         return new DowningSettingValues(values);
     }
 
-    /** The first releases do not look; a word that only later ones know must be asked for again. */
+    /**
+     * The earliest releases send no status. An unknown status from a later release is read as {@code UNCLEAR}, which
+     * causes a retry.
+     */
     private static Hello.MarkerStatus readMarkerStatus(FrameReader frame) {
         if (frame.remaining() == 0) {
             return Hello.MarkerStatus.NONE;

@@ -11,21 +11,21 @@ import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Refuses a join between nodes that differ in cluster name, shard count or journal, or whose protocols contradict each other. Pekko runs it on both
- * sides, so that it holds even for a node that did not ask before joining. Nodes of the first releases do not say {@link #LINES_KEY}, and join only
- * nodes with an equal hash.
+ * Rejects a join between nodes that have different cluster names, shard counts or journals, or incompatible protocol
+ * tables. Pekko runs this check on both nodes, so it also covers a node that skipped the {@link Hello} handshake. The
+ * earliest releases do not send {@link #LINES_KEY}, and can join only nodes with the same protocol hash.
  */
 public final class JoinCheck extends JoinConfigCompatChecker {
     public static final String PROTOCOL_KEY = "muster.protocol-hash";
     public static final String JOURNAL_KEY = "muster.journal-identity";
 
-    /** The lines of the protocol, packed. */
+    /** The key that holds the lines of the protocol table, compressed by {@link CompressedLines}. */
     public static final String LINES_KEY = "muster.protocol-lines";
 
     private static final List<String> MUST_MATCH_KEYS = List.of("muster.cluster-name", "muster.shards");
     private static final List<String> REQUIRED_KEYS = mustMatchKeysPlus(JOURNAL_KEY, PROTOCOL_KEY, LINES_KEY);
 
-    /** Made by Pekko. */
+    /** Called by Pekko through reflection. */
     public JoinCheck() {}
 
     @Override

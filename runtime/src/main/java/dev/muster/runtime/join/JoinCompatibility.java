@@ -4,16 +4,16 @@ import dev.muster.sharding.release.ProtocolConflicts;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** Compares what two nodes say about themselves, and puts the first difference into a sentence. */
+/** Compares the handshake responses of two nodes, and describes the first difference that prevents a join. */
 final class JoinCompatibility {
     private static final String PROFILE_KEY = "muster.downing.profile";
 
     private JoinCompatibility() {}
 
     /**
-     * Why {@code local} must not join the node at {@code seed}, or empty if it may.
+     * Returns why the local node must not join the remote one, or empty if it may.
      *
-     * @param seed host and port of the node that answered
+     * @param seed the host and port of the remote node, for the message
      */
     static Optional<String> findIncompatibility(String seed, Hello.Response local, Hello.Response remote) {
         if (!local.clusterName().equals(remote.clusterName())) {
@@ -75,7 +75,10 @@ final class JoinCompatibility {
                 .map(conflict -> "seed " + seed + " runs a release that is incompatible with this one: " + conflict);
     }
 
-    /** Whether nodes with these journals, which may be none, can share entities: a release may be the first, or the last, that stores anything. */
+    /**
+     * Returns whether two nodes can share entities, given their journal ids. An empty id means no journal. That is
+     * accepted between different releases, because a release may add the first persistent type or remove the last.
+     */
     static boolean areJournalsCompatible(String local, String remote, boolean isSameRelease) {
         return local.equals(remote) || (!isSameRelease && (local.isEmpty() || remote.isEmpty()));
     }

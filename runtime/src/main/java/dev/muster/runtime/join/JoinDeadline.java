@@ -7,7 +7,9 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 
-/** Until when a node tries to join: counted from its first attempt, of which there may be several. Not thread safe. */
+/**
+ * The deadline for joining a cluster. It starts with the first attempt and is shared by all retries. Not thread safe.
+ */
 public final class JoinDeadline {
     private static final Logger LOG = OneLineLogger.of(Node.class);
 
@@ -15,22 +17,24 @@ public final class JoinDeadline {
     private boolean isStarted;
     private long deadlineNanos;
 
-    /** A cluster that was just formed was given up, so that this run of the node is over; another one may have more luck. */
+    /**
+     * Thrown when a newly formed cluster was abandoned before it was confirmed. The node must stop, but a new attempt
+     * with a new node may succeed.
+     */
     public static final class ClusterDissolvedException extends RuntimeException {
         ClusterDissolvedException(String reason) {
             super(reason);
         }
     }
 
-    /** Counts {@code timeout} from the first attempt on. */
     public JoinDeadline(Duration timeout) {
         this.timeout = timeout;
     }
 
     /**
-     * What the first attempt gives whose cluster is not {@link ClusterDissolvedException}.
+     * Runs {@code attempt} until it ends without a {@link ClusterDissolvedException}, and returns its result.
      *
-     * @throws StartFailure if there is no time left for another
+     * @throws StartFailure if the cluster was dissolved and the deadline has expired
      */
     public <T> T retryWhileDissolved(Supplier<T> attempt) {
         while (true) {
@@ -47,7 +51,6 @@ public final class JoinDeadline {
         }
     }
 
-    /** An attempt begins. */
     void startIfNotStarted() {
         if (!isStarted) {
             isStarted = true;
@@ -55,7 +58,7 @@ public final class JoinDeadline {
         }
     }
 
-    /** Whether the time is over; not before an attempt has begun. */
+    /** Returns whether the deadline has passed; always false before the first attempt. */
     boolean isExpired() {
         return isStarted && System.nanoTime() - deadlineNanos >= 0;
     }

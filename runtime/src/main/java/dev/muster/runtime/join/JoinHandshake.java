@@ -18,8 +18,9 @@ import org.apache.pekko.pattern.Patterns;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks other nodes who they are. The first that does not fit fails the start, with the exact reason; {@link JoinCheck}
- * enforces the same without a question. Thread safe.
+ * Exchanges {@link Hello} messages with other nodes before a join, to check that they are compatible. The first
+ * incompatible node fails the start with the exact reason. {@link JoinCheck} enforces the same rules during Pekko's
+ * join, for a node that skips this handshake. Thread safe.
  */
 final class JoinHandshake {
     static final Duration REQUEST_TIMEOUT = Duration.ofMillis(500);
@@ -32,7 +33,7 @@ final class JoinHandshake {
     private final CompletableFuture<StartFailure> incompatibility = new CompletableFuture<>();
     private volatile boolean hasSeenOtherRelease;
 
-    /** Makes this node answer questions by {@code localResponse} from now on. */
+    /** Starts the actor that replies to other nodes' requests with {@code localResponse}. */
     JoinHandshake(ActorSystem system, Hello.Response localResponse, SharedJournalVerifier journalVerifier) {
         this.system = system;
         this.localResponse = localResponse;
@@ -42,9 +43,9 @@ final class JoinHandshake {
     }
 
     /**
-     * Asks the node there, unless it has answered before.
+     * Sends a request to a contact point, unless it has already responded.
      *
-     * @return completes normally, whatever the answer is, within about the timeout
+     * @return a stage that always completes normally, after about {@link #REQUEST_TIMEOUT} at the latest
      */
     CompletionStage<Void> sendHello(ContactPoint contact) {
         if (responded.contains(contact)) {
@@ -69,24 +70,28 @@ final class JoinHandshake {
             JoinCompatibility.findIncompatibility(contact.toString(), localResponse, remote)
                     .ifPresent(message -> incompatibility.complete(new StartFailure(message)));
             if (remote.markerStatus() != Hello.MarkerStatus.UNCLEAR) {
-                responded.add(contact); // after the verdict, as whoever sees this looks for it
+                // only after the check, so that a thread that sees the response also sees its result
+                responded.add(contact);
             }
         } else if (response instanceof Hello.Unreadable unreadable) {
             incompatibility.complete(new StartFailure(describeUnreadableResponse(contact.toString(), unreadable)));
         }
     }
 
-    /** Why this node must not join, if it must not. */
+    /** Returns the failure to throw if an incompatible node has been found. */
     Optional<StartFailure> incompatibility() {
         return Optional.ofNullable(incompatibility.getNow(null));
     }
 
-    /** Whether any node has said all there is to know. */
+    /** Returns whether any node has sent a conclusive response. */
     boolean hasAnyResponse() {
         return !responded.isEmpty();
     }
 
-    /** Whether enough of these members have: one, or all of them if not all are of this release, as it may fit one of them and not another. */
+    /**
+     * Returns whether enough of the members have responded. One is normally enough. During a rolling release all must
+     * respond, because this node may be compatible with one release and not with another.
+     */
     boolean hasEnoughResponsesFrom(Collection<ContactPoint> members) {
         return hasSeenOtherRelease
                 ? responded.containsAll(members)
@@ -98,7 +103,10 @@ final class JoinHandshake {
                 + "); it probably runs another version of Muster: run the same version on all nodes";
     }
 
-    /** Answers a {@link Hello.Request}. It lives at a well-known path, so that a node can ask before it is a member. */
+    /**
+     * Replies to a {@link Hello.Request}. The actor has a well-known path, so that a node can reach it before becoming
+     * a member.
+     */
     private final class HelloActor extends AbstractActor {
         static final String NAME = "muster-hello";
 

@@ -13,7 +13,10 @@ import org.apache.pekko.actor.Extension;
 import org.apache.pekko.dispatch.Dispatchers;
 import org.jspecify.annotations.Nullable;
 
-/** The certificates with which one actor system makes its connections; they follow their files as long as it runs. Thread safe. */
+/**
+ * The Pekko extension that holds a node's current TLS certificates, and reloads them when their files change. Thread
+ * safe.
+ */
 public final class NodeCertificates implements Extension {
     private static final Id ID = new Id();
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
@@ -25,17 +28,16 @@ public final class NodeCertificates implements Extension {
         this.system = system;
     }
 
-    /** Those of an actor system, classic or typed. */
     public static NodeCertificates of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }
 
-    /** From when on the others refuse the certificate that is in use; empty without TLS. */
+    /** Returns when the certificate in use expires, after which other nodes reject it; empty if TLS is off. */
     public Optional<Instant> expiry() {
         return Optional.ofNullable(reloader).map(active -> active.stores().expiry());
     }
 
-    /** Begins to follow the files, and gives the stores that are in use at each moment. */
+    /** Starts polling the files, and returns a supplier of the stores that are currently in use. */
     Supplier<TlsStores> startReloading(TlsSettings tls) {
         CertificateReloader started = new CertificateReloader(tls);
         reloader = started;

@@ -28,12 +28,13 @@ import org.slf4j.Logger;
 import scala.Option;
 
 /**
- * Pekko's TLS with the stores that are in use when a connection is made. It says of whom it refuses why, on either side of the connection. TLS
- * itself tells the peer only that there is something wrong with its certificate, and the node that was connected to logs nothing.
+ * The TLS engine provider for Pekko remoting. It creates each connection with the most recently loaded key and trust
+ * stores, and logs why a peer's certificate is rejected, on both the client and the server side. Without that log, the
+ * peer would see only a generic TLS alert, and the accepting node would log nothing.
  */
 public final class PeerCertificates implements SSLEngineProvider {
     private static final Logger LOG = OneLineLogger.of(PeerCertificates.class);
-    /** Peers try again and again: each reason is logged once. */
+    /** Peers reconnect repeatedly, so each distinct reason is logged only once, up to this many. */
     private static final int MAX_LOGGED_REASONS = 100;
 
     private final Set<String> loggedReasons = ConcurrentHashMap.newKeySet();
@@ -41,7 +42,7 @@ public final class PeerCertificates implements SSLEngineProvider {
     private final Supplier<TlsStores> currentStores;
     private EngineProvider provider;
 
-    /** Made by Pekko. */
+    /** Called by Pekko through reflection. */
     public PeerCertificates(ActorSystem system) {
         Config files = system.settings().config().getConfig("pekko.remote.artery.ssl.config-ssl-engine");
         String certificate = system.settings().config().getString("muster.tls.certificate");
@@ -84,7 +85,10 @@ public final class PeerCertificates implements SSLEngineProvider {
         return provider;
     }
 
-    /** Each pair of stores has a context of its own, so that no session is resumed that was admitted by the former. */
+    /**
+     * Each version of the stores gets its own SSL context, so that a session that the previous stores accepted cannot
+     * be resumed.
+     */
     private final class EngineProvider extends ConfigSSLEngineProvider {
         private final TlsStores stores;
 
@@ -116,9 +120,9 @@ public final class PeerCertificates implements SSLEngineProvider {
     }
 
     /**
-     * Why a certificate is refused, and what to do.
+     * Returns a log message that explains why a peer's certificate was rejected, with the remedy.
      *
-     * @param host where the peer is; unknown if it has connected to this node
+     * @param host the peer's address; null for an incoming connection
      */
     public static String describeRejection(
             X509Certificate certificate, @Nullable String host, Instant now, CertificateException rejection) {
@@ -145,7 +149,7 @@ public final class PeerCertificates implements SSLEngineProvider {
                 + rejection.getMessage() + ")";
     }
 
-    /** Leaves the decision to another. */
+    /** Delegates every check to another trust manager, and logs the rejections. */
     private final class LoggingTrustManager extends X509ExtendedTrustManager {
         private final X509ExtendedTrustManager delegate;
 
@@ -175,7 +179,7 @@ public final class PeerCertificates implements SSLEngineProvider {
             }
         }
 
-        // Artery has engines, and none of what follows.
+        // Artery uses only the {@link SSLEngine} overloads, so this method and the following ones need no logging.
 
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)

@@ -9,11 +9,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One block of a PEM file (RFC 7468). Text between the blocks, indentation and line endings are ignored. A block that is
- * cut off fails the whole file, so that half a copy never passes for a shorter list of authorities.
+ * One block of a PEM file (RFC 7468). Text between blocks, indentation and line endings are ignored. A truncated block
+ * invalidates the whole file, so that a partly copied file is never mistaken for a shorter list of authorities.
  */
 final class PemBlock {
-    /** All public authorities together are about 150. */
+    /** For comparison, a bundle of all public authorities has about 150 blocks. */
     static final int MAX_BLOCKS = 1000;
 
     private static final String BEGIN = "-----BEGIN";
@@ -77,7 +77,9 @@ final class PemBlock {
         }
     }
 
-    /** Dropping NUL bytes also reads UTF-16, which redirection in Windows PowerShell writes. */
+    /**
+     * Drops NUL bytes, so that UTF-16 files, which output redirection in Windows PowerShell writes, can be read too.
+     */
     private static String toAsciiText(byte[] file) {
         return new String(file, StandardCharsets.ISO_8859_1).replace("\0", "");
     }

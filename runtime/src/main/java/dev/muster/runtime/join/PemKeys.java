@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Reads the private key of a PEM file. The JDK parses only PKCS#8 (RFC 5958), so the other formats are wrapped in it. */
+/**
+ * Reads the private key of a PEM file. The JDK parses only PKCS#8 (RFC 5958), so the other formats are wrapped in it.
+ */
 final class PemKeys {
     private static final String RSA = "2a864886f70d010101"; // 1.2.840.113549.1.1.1
     private static final String EC = "2a8648ce3d0201"; // 1.2.840.10045.2.1

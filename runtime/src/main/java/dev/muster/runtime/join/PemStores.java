@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Builds key stores in memory from PEM files, so that everything else treats all formats alike. */
+/** Builds in-memory key stores from PEM files, so that the remaining code can treat all file formats alike. */
 final class PemStores {
     /** The JDK requires a password for a key entry. It protects nothing, because the store is never written. */
     static final String ENTRY_PASSWORD = "in-memory";
@@ -100,7 +100,10 @@ final class PemStores {
         }
     }
 
-    /** Follows the issuers from {@code leaf}. Certificates that are not part of that chain are left out. */
+    /**
+     * Builds the chain by following the issuers from {@code leaf}. Certificates that are not part of the chain are left
+     * out.
+     */
     private static X509Certificate[] buildChain(X509Certificate leaf, List<X509Certificate> certificates) {
         List<X509Certificate> chain = new ArrayList<>();
         Optional<X509Certificate> next = Optional.of(leaf);

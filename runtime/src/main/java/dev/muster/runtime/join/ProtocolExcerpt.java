@@ -7,20 +7,20 @@ import java.util.TreeSet;
 import java.util.zip.CRC32;
 
 /**
- * Cuts a protocol table to what fits into one frame. All nodes cut alike, so that two excerpts differ where the tables do:
- * a line that is cut ends in a checksum of the whole line, and lines are left out at the end of the sorted table only.
+ * Truncates a protocol table so that it fits into one frame. All nodes truncate in the same way, so that two excerpts
+ * differ where the tables differ: a truncated line ends in a checksum of the complete line, and lines are dropped only
+ * from the end of the sorted table.
  */
 public final class ProtocolExcerpt {
-    /** No line of an excerpt is longer in UTF-8. */
+    /** The maximum length of a line in UTF-8. */
     static final int MAX_LINE_BYTES = 1_024;
-    /** No excerpt is longer; far below the 256 KiB of a frame. */
+    /** The maximum size of an excerpt, well below the frame limit of 256 KiB. */
     static final int MAX_BYTES = 128 * 1_024;
 
     static final int MAX_LINES = 10_000;
 
     private ProtocolExcerpt() {}
 
-    /** The excerpt of the table with this hash and these lines. */
     public static Hello.ProtocolSummary of(String hash, List<String> table) {
         List<String> lines = new ArrayList<>();
         int bytes = 0;
@@ -35,7 +35,10 @@ public final class ProtocolExcerpt {
         return new Hello.ProtocolSummary(hash, lines, true, true);
     }
 
-    /** The text if it has at most {@code maxBytes} bytes in UTF-8; else its beginning and a checksum of all of it. */
+    /**
+     * Returns the text unchanged if it has at most {@code maxBytes} in UTF-8, and otherwise a prefix followed by a
+     * checksum of the complete text.
+     */
     static String truncate(String text, int maxBytes) {
         if (utf8Length(text) <= maxBytes) {
             return text;
@@ -47,7 +50,7 @@ public final class ProtocolExcerpt {
         while (utf8Length(text.substring(0, length)) + suffix.length() > maxBytes) {
             length--;
         }
-        // Half a surrogate pair cannot be encoded.
+        // Do not split a surrogate pair, because half of one cannot be encoded.
         int safeLength = Character.isHighSurrogate(text.charAt(length - 1)) ? length - 1 : length;
         return text.substring(0, safeLength) + suffix;
     }

@@ -8,25 +8,29 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How nodes tell the journal that they share from a copy of it, which has the same identity: one has left a mark in its own, and the other
- * looks for it. Only a file is copied that easily. Thread safe.
+ * Verifies that two nodes use the same SQLite file, and not copies of it, which would have the same identity. One node
+ * writes a marker to its journal, and the other looks for the marker in its own. Cassandra needs no such check, because
+ * a keyspace is not as easily copied by accident. Thread safe.
  *
- * @param file none if no entity writes events, or if they go to a server
+ * @param file the journal file; null if the node stores nothing or uses Cassandra
  */
 public record SharedJournalVerifier(@Nullable ServedFile file) {
-    /** The mark that this node has left; empty if there is none. */
+    /** Returns the marker that this node has written, or an empty string if it has no journal file. */
     String marker() {
         return file == null ? "" : file.mark();
     }
 
-    /** Lets the node say what is wrong with its file, also before anything was written. */
+    /** Includes faults of the file in the store's health, so that they are reported even before the first write. */
     public void reportFaultsTo(StoreHealth health) {
         if (file != null) {
             health.watch(file::fault);
         }
     }
 
-    /** What the file has, as a clause; none if there is no file. Never fails. */
+    /**
+     * Returns a short summary of the file's contents for the startup log, or empty if there is no file. The stage never
+     * fails.
+     */
     public CompletionStage<Optional<String>> describeContents() {
         if (file == null) {
             return CompletableFuture.completedFuture(Optional.empty());
@@ -34,7 +38,7 @@ public record SharedJournalVerifier(@Nullable ServedFile file) {
         return file.contents().handle((text, failure) -> Optional.of(text == null ? "cannot be read now" : text));
     }
 
-    /** Looks for the mark of another node; never fails. */
+    /** Looks up another node's marker in this node's journal. The stage never fails. */
     CompletionStage<Hello.MarkerStatus> findMarker(String marker) {
         if (file == null || marker.isEmpty()) {
             return CompletableFuture.completedFuture(Hello.MarkerStatus.NONE);

@@ -13,14 +13,14 @@ import org.apache.pekko.util.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file of a key store or trust store as it was at one moment. Files are compared by what is in them: a copy may keep the time of its
- * original, and Kubernetes changes a link above the file.
+ * A snapshot of a key store or trust store file. Snapshots are compared by content, because the modification time is
+ * unreliable: a copy may preserve it, and Kubernetes swaps a symbolic link in the file's path.
  *
- * @param setting the key of the setting that names it
- * @param content none if it could not be read
+ * @param setting the configuration key that names the file
+ * @param content null if the file could not be read
  */
 record TlsStoreFile(String setting, Path path, @Nullable ByteString content) {
-    /** All public authorities together take a twentieth of it. */
+    /** About twenty times the size of a bundle of all public authorities. */
     private static final int MAX_FILE_BYTES = 4 << 20;
 
     static TlsStoreFile read(String setting, Path path) {
@@ -61,7 +61,7 @@ record TlsStoreFile(String setting, Path path, @Nullable ByteString content) {
         KeyStore store;
         int entries;
         try {
-            store = KeyStore.getInstance(KeyStore.getDefaultType()); // which reads both formats
+            store = KeyStore.getInstance(KeyStore.getDefaultType()); // the default type reads both formats
             store.load(new ByteArrayInputStream(bytes), password.toCharArray());
             entries = store.size();
         } catch (IOException | GeneralSecurityException | RuntimeException e) {
@@ -80,6 +80,6 @@ record TlsStoreFile(String setting, Path path, @Nullable ByteString content) {
 
     @Override
     public String toString() {
-        return path.toString(); // the content has a key
+        return path.toString(); // never print the content, which may contain a private key
     }
 }

@@ -23,14 +23,14 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's key store and trust store, opened. Each of the other nodes refuses a certificate that is missing or has expired, and cannot tell
- * the node why, so the node looks by itself. Immutable.
+ * A node's opened key store and trust store. A peer that rejects a missing or expired certificate cannot report the
+ * reason to this node, so this class lets the node validate its own stores. Immutable.
  */
 public final class TlsStores {
     private final FileSnapshot fileSnapshot;
     private final KeyManagerFactory keys;
     private final TrustManagerFactory authorities;
-    /** The node's own certificate first. */
+    /** The certificate chain, starting with the node's own certificate. */
     private final List<X509Certificate> chain;
 
     /** A snapshot of all files; {@code certificate} is null if the key store has the certificates. */
@@ -38,7 +38,10 @@ public final class TlsStores {
             TlsStoreFile keys,
             TlsStoreFile authorities,
             @Nullable TlsStoreFile certificate) {
-        /** Reads the files twice, so that a symbolic link that is swapped in between cannot pair an old key with a new certificate. */
+        /**
+         * Reads the files twice, so that a symbolic link that is swapped in between cannot pair an old key with a new
+         * certificate.
+         */
         static FileSnapshot readConsistently(TlsSettings tls) {
             FileSnapshot first = readOnce(tls);
             return first.equals(readOnce(tls)) ? first : readOnce(tls);
@@ -101,8 +104,9 @@ public final class TlsStores {
     }
 
     /**
-     * The chain of the certificate that lasts longest. Those that it has succeeded are taken out, as Java shows any of them, also an expired
-     * one. Keys from other authorities stay: a peer gets the one that it asks for.
+     * Returns the chain of the certificate that expires last, and removes the older keys of the same issuer from the
+     * store, because Java might present any of them, even an expired one. Keys from other issuers are kept, since a
+     * peer selects among them by authority.
      */
     private static List<X509Certificate> removeSupersededKeys(KeyStore store, Path path)
             throws GeneralSecurityException {
@@ -175,7 +179,7 @@ public final class TlsStores {
         }
     }
 
-    /** Why a node with these stores and one with {@code other} could not connect; empty if they could. */
+    /** Returns why a node with these stores could not connect to a node with {@code other}, or empty if it could. */
     Optional<String> findHandshakeFailure(TlsStores other) {
         try {
             TrialHandshake.run(this, other);
@@ -185,7 +189,10 @@ public final class TlsStores {
         }
     }
 
-    /** When the others begin to refuse the node: the first end in its chain. Java does not look at the end of a root. */
+    /**
+     * Returns the earliest expiry in the certificate chain, which is when peers begin to reject this node. A root
+     * certificate is excluded, because Java does not check its expiry.
+     */
     Instant expiry() {
         return chain.stream()
                 .skip(1)

@@ -8,18 +8,18 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 
 /**
- * A mutual TLS handshake in memory. It finds all that a peer would find: an unknown authority, a key that is not the certificate's, a
- * certificate that is for servers only.
+ * Performs a mutual TLS handshake in memory. It detects every problem that a real peer would, such as an unknown
+ * authority, a key that does not match its certificate, or a certificate that is valid only for servers.
  */
 final class TrialHandshake {
-    /** Each side writes or reads one record in a turn, and a handshake has about ten. */
+    /** Each side writes and reads at most one record per round, and a handshake has about ten records. */
     private static final int MAX_ROUNDS = 100;
 
     private static final int BUFFER_BYTES = 256 << 10;
 
     private TrialHandshake() {}
 
-    /** Returns if each side admits the other. */
+    /** Returns normally if each side accepts the other's certificate, and throws otherwise. */
     static void run(TlsStores clientStores, TlsStores serverStores) throws SSLException, GeneralSecurityException {
         SSLEngine client = createEngine(clientStores);
         client.setUseClientMode(true);

@@ -1,4 +1,7 @@
-/** Which nodes may be of one cluster: what they tell each other before they join, and the steps of joining. */
+/**
+ * Joins a node to its cluster: the compatibility checks before a join, the join itself, and the TLS certificates with
+ * which nodes authenticate each other.
+ */
 @NullMarked
 package dev.muster.runtime.join;
 

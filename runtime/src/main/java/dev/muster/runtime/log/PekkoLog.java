@@ -7,11 +7,12 @@ import scala.PartialFunction;
 import scala.runtime.BoxedUnit;
 
 /**
- * Takes Pekko's lines to SLF4J, as the setting {@code pekko.loggers} of every node says: {@link RoutineLogFilter ordinary ones} at DEBUG, and
- * all of them as {@link LogSanitizer} has them.
+ * Forwards Pekko's log events to SLF4J; it is a node's default for {@code pekko.loggers}. It demotes
+ * {@linkplain RoutineLogFilter routine messages} to DEBUG, and escapes control characters in all messages with
+ * {@link LogSanitizer}.
  */
 public final class PekkoLog extends Slf4jLogger {
-    /** For Pekko, which makes it. */
+    /** Called by Pekko through reflection. */
     public PekkoLog() {}
 
     @Override

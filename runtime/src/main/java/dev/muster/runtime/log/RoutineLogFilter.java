@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * What Pekko's clustering logs while nodes start, leave and are replaced as they should. Some of it is false here, as Muster forms the cluster,
- * downs members and routes messages; Muster says itself what has happened, and what hinders it.
+ * Recognizes the messages that Pekko logs during a normal start, shutdown or failover, so that they can be demoted to
+ * DEBUG. Some of them are misleading, because Muster forms the cluster, downs members and routes messages itself.
+ * Muster logs these events, and any problem with them, in its own messages.
  */
 @Pure
 public final class RoutineLogFilter {
@@ -18,41 +19,43 @@ public final class RoutineLogFilter {
             "org.apache.pekko.remote.",
             "org.apache.pekko.stream.");
 
-    /** Where applications log by the actor system itself. */
+    /** The logger behind {@code system.log()}, which applications also use. */
     private static final String ACTOR_SYSTEM_LOGGER = "org.apache.pekko.actor.ActorSystemImpl";
 
-    /** A dead letter of an application, of which nobody else would tell. */
+    /** Matches a dead letter of an application's message, which nothing else would report. */
     private static final Pattern APPLICATION_DEAD_LETTER =
             Pattern.compile("Message \\[(?!org\\.apache\\.pekko\\.|dev\\.muster\\.).*", Pattern.DOTALL);
 
     private static final List<Pattern> ROUTINE_WARNINGS = List.of(
-            // The coordinator of shards starts, moves, or stores where shards are; whoever waits for it too long is
-            // told so.
+            // The shard coordinator is starting, moving or storing allocations. Muster itself reports a wait that takes
+            // too long.
             Pattern.compile(".*: No coordinator found to register\\..*"),
             Pattern.compile(".*: Trying to register to coordinator at .*"),
             Pattern.compile(".*: Requested shard homes .*"),
             Pattern.compile(
                     ".*: The ShardCoordinator was unable to (get an initial|update a distributed) state within .*"),
-            // Questions for an owner, which are repeated. An application's own messages show as dead letters.
+            // The dropped messages are owner lookups, which are retried. An application's own messages appear as dead
+            // letters.
             Pattern.compile(".*: Dropping \\[\\d+] buffered messages to shard .* during hand off .*"),
-            // A node that has no shards yet, or none any more, is asked which it has.
+            // A node that has no shards yet, or has handed them all off, was queried for its shards.
             Pattern.compile(".*: Shard region had zero shards to gather metadata from.*"),
-            // A connection ends with the node at its other end, or with this one. Failed handshakes are another cause.
+            // A connection closed because the node at either end stopped. A failed TLS handshake has a different cause
+            // and does not match.
             Pattern.compile("\\[outbound connection to .*] Upstream failed, cause: StreamTcpException: .*"),
-            // It has been downed, which has been logged.
+            // The member has been downed, which Muster has already logged.
             Pattern.compile(".* - Marking node as UNREACHABLE \\[Member\\(.*, Down\\)].*"),
             Pattern.compile("Association to .* is irrecoverably failed\\. .* Reason: Cluster member removed, .*"));
 
     private RoutineLogFilter() {}
 
-    /** Whether a line at INFO, of the logger {@code loggerName}, says nothing that an operator needs. */
+    /** Returns whether an INFO message from the given logger is of no interest to an operator. */
     public static boolean isRoutineInfo(String loggerName, String text) {
         return PEKKO_PACKAGES.stream().anyMatch(loggerName::startsWith)
                 && !loggerName.equals(ACTOR_SYSTEM_LOGGER)
                 && !APPLICATION_DEAD_LETTER.matcher(text).matches();
     }
 
-    /** The same for a line at WARN. */
+    /** Returns whether a WARN message from the given logger is expected in normal operation. */
     public static boolean isRoutineWarning(String loggerName, String text) {
         return PEKKO_PACKAGES.stream().anyMatch(loggerName::startsWith)
                 && ROUTINE_WARNINGS.stream()

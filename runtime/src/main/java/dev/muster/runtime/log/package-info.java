@@ -1,4 +1,4 @@
-/** What Pekko says in the log of a node. */
+/** Filters Pekko's log output and forwards it to SLF4J. */
 @NullMarked
 package dev.muster.runtime.log;
 

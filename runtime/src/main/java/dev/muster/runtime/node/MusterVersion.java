@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Properties;
 
-/** Which Muster this is. */
+/** Reads the version of the Muster runtime. */
 public final class MusterVersion {
-    /** Maven writes it into the jar, and it stays when jars are packed into one, unlike the manifest. */
+    /** Maven writes this file into the jar. Unlike the manifest, it survives when jars are merged into one. */
     private static final String POM_PROPERTIES = "/META-INF/maven/dev.muster/muster-runtime/pom.properties";
 
     private MusterVersion() {}
 
-    /** The version; that of a build which made no jar is not known. */
+    /** Returns the version, or a placeholder if the classes were not loaded from a jar. */
     public static String current() {
         try (InputStream in = MusterVersion.class.getResourceAsStream(POM_PROPERTIES)) {
             Properties properties = new Properties();

@@ -14,8 +14,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that an application has declared on a {@link Node.Builder}. This is an immutable value that reads no configuration and opens
- * nothing, so the same declarations can be started more than once.
+ * Everything that an application has declared on a {@link Node.Builder}. This is an immutable value that reads no
+ * configuration and opens nothing, so the same declarations can be started more than once.
  *
  * @param settings the settings that were set in code, by key; they are validated at start-up
  * @param tls the TLS settings that were set in code, or null

@@ -31,7 +31,10 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** One reading of what a node counts and measures. Names say which are counters. Labels must come from small sets, never from entity ids. */
+/**
+ * Collects one snapshot of a node's metrics. A name that ends in {@code _total} denotes a counter. Label values must
+ * come from small sets, and never from entity ids.
+ */
 public final class NodeMetrics {
     private final NodeComponents node;
     private final List<Metric> metrics = new ArrayList<>();
@@ -120,7 +123,7 @@ public final class NodeMetrics {
                         expiry.getEpochSecond()));
     }
 
-    /** Of the file and its write-ahead log; Cassandra has metrics of its own. */
+    /** Reports the size of the SQLite file and its write-ahead log. Cassandra has its own metrics. */
     private void addJournalSize() {
         NodeSettings.Storage storage = node.settings().storage();
         Path file = storage.data().resolve(JournalFiles.NAME);
@@ -155,7 +158,7 @@ public final class NodeMetrics {
         membership.members().forEach(member -> members.add(member.node()));
         for (PeerHealth peer : health.peers()) {
             if (!members.contains(peer.node())) {
-                continue; // it has not joined yet, or was refused
+                continue; // the peer has not joined yet, or was rejected
             }
             levels.put(peer.node().address(), peer.suspicionLevel());
             brokenLinks.put(peer.node().address(), peer.link() == PeerHealth.Link.DOWN ? 1 : 0);

@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The pages of a node, and who serves them: its own server, one of the application, or nobody. Thread safe. */
+/**
+ * Owns a node's HTTP routes, and makes them available to the built-in web server, to the application's own server, or
+ * to both. The routes are built on first use. Thread safe.
+ */
 public final class NodePages {
     private final Sharding sharding;
     private final Crdts crdts;
@@ -35,7 +38,11 @@ public final class NodePages {
     private volatile @Nullable WebServer server;
     private @Nullable Pages embedded;
 
-    /** @throws StartFailure if the file of the token cannot be used */
+    /**
+     * Reads the token, but opens no server yet.
+     *
+     * @throws StartFailure if the token file cannot be used
+     */
     public NodePages(
             Config config,
             Sharding sharding,
@@ -55,7 +62,7 @@ public final class NodePages {
         }
     }
 
-    /** Answers operators who ask through other members, and starts the node's own server if the settings ask for one. */
+    /** Starts the actor for admin queries from other members, and the built-in web server if it is enabled. */
     public void start(Node node, ResourceStack resources) throws IOException {
         AdminRoutes.startQueryActor(node, sharding, lease, types, MusterVersion.current());
         NodeSettings.Web settings = node.settings().web();
@@ -90,7 +97,10 @@ public final class NodePages {
         return built == null ? List.of() : built.streams();
     }
 
-    /** No route of the application hides those that watch the node, and none of the operator's hides one of the application. */
+    /**
+     * The first matching route wins, so the order matters: application routes cannot shadow the health routes, and
+     * admin and console routes cannot shadow application routes.
+     */
     private synchronized Routes getOrCreateRoutes(Node node) {
         Routes built = routes;
         if (built == null) {

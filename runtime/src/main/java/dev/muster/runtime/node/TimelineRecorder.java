@@ -18,7 +18,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Records membership events, downing decisions and shard movements in the node's timeline, and counts them for the metrics. Thread safe. */
+/**
+ * Records membership events, downing decisions and shard movements in the node's timeline, and counts them for the
+ * metrics. Thread safe.
+ */
 public final class TimelineRecorder {
     private static final Duration SHARD_WATCH_INTERVAL = Duration.ofSeconds(1);
 
@@ -51,7 +54,7 @@ public final class TimelineRecorder {
         return timeline;
     }
 
-    /** How often this node has decided to remove members, by the ground for it. */
+    /** Returns the number of this node's downing decisions, by their ground in lower case. */
     public Map<String, Long> decisionCounts() {
         Map<String, Long> counts = new TreeMap<>();
         for (Decision.Ground ground : Decision.Ground.values()) {
@@ -60,7 +63,7 @@ public final class TimelineRecorder {
         return counts;
     }
 
-    /** Shards this node hosts by entity type, at most a second old. */
+    /** Returns the number of shards on this node by entity type. The values are at most a second old. */
     public SortedMap<String, Integer> localShards() {
         return localShards;
     }

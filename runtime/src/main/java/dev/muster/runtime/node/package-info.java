@@ -1,4 +1,7 @@
-/** The implementation behind {@code Node}: the application's declarations, the running components, and their metrics and HTTP routes. */
+/**
+ * The implementation behind {@code Node}: the application's declarations, the running components, and their metrics and
+ * HTTP routes.
+ */
 @NullMarked
 package dev.muster.runtime.node;
 

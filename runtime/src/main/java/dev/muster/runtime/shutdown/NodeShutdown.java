@@ -13,13 +13,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 
 /**
- * Stops a node in two steps. It first closes the sources of requests, such as web servers, while the node can still answer them. It then closes
- * the node's own resources in reverse order of opening, which hands off the entities, leaves the cluster and stops the actor system. Thread safe.
+ * Stops a node in two steps. It first closes the sources of requests, such as web servers, while the node can still
+ * reply to them. It then closes the node's own resources in reverse order of opening, which hands off the entities,
+ * leaves the cluster and stops the actor system. Thread safe.
  */
 public final class NodeShutdown {
     private static final Logger LOG = OneLineLogger.of(NodeShutdown.class);
 
-    /** Bounds the wait for an actor that does not stop. */
+    /** The time limit for leaving the cluster and terminating the actor system, in case an actor does not stop. */
     public static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(24);
 
     private final PreShutdownHooks preShutdownHooks;
@@ -53,7 +54,10 @@ public final class NodeShutdown {
         return preShutdownHooks.isClosing();
     }
 
-    /** Leaves the cluster in good order and stops the actor system, within {@code timeout}; also in a thread that was interrupted before. */
+    /**
+     * Leaves the cluster gracefully and terminates the actor system within {@code timeout}, of which leaving may use
+     * three quarters. This also works on a thread that is already interrupted, and preserves its interrupt status.
+     */
     public static void leaveAndTerminate(ActorSystem<?> system, Duration timeout) {
         boolean wasInterrupted = Thread.interrupted();
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
@@ -63,7 +67,7 @@ public final class NodeShutdown {
                 left,
                 timeout.toNanos() * 3 / 4,
                 "Failed to leave the cluster gracefully; terminating the actor system anyway");
-        // Terminating in the ordinary way would wait for the shutdown that has just been given up.
+        // terminate() would wait for the coordinated shutdown, which may just have timed out.
         ((ExtendedActorSystem) system.classicSystem()).finalTerminate();
         awaitTermination(system, deadlineNanos - System.nanoTime());
         if (wasInterrupted) {
@@ -71,7 +75,7 @@ public final class NodeShutdown {
         }
     }
 
-    /** Waits until the actor system has stopped, or says that it has not. */
+    /** Waits until the actor system has terminated, and logs a warning on timeout. */
     static void awaitTermination(ActorSystem<?> system, long timeoutNanos) {
         awaitOrWarn(system.getWhenTerminated(), timeoutNanos, "Timed out waiting for the actor system to terminate");
     }

@@ -9,18 +9,24 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * What brings requests to a node: its pages, and the servers of its application. They are closed while the node still serves in full, whether the
- * application closes it or a signal ends the JVM, whose shutdown hooks all run at once. Thread safe.
+ * The resources that are closed before a node begins to leave: its web server, and whatever the application has
+ * registered with {@code closeFirst}. They are sources of requests, so they must stop while the node can still serve.
+ *
+ * <p>This applies both when the application closes the node and when a signal ends the JVM, whose shutdown hooks run
+ * concurrently. Thread safe.
  */
 public final class PreShutdownHooks {
-    /** For all of them together. */
+    /** The time limit for all hooks together. */
     public static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final ResourceStack hooks = new ResourceStack();
     private final AtomicBoolean isClosing = new AtomicBoolean();
     private final CompletableFuture<Done> closed = new CompletableFuture<>();
 
-    /** Those of the node that {@code system} runs. A node that was downed cannot serve anybody, and does not wait for them. */
+    /**
+     * Creates the hooks and registers them with Pekko's coordinated shutdown, which runs them on JVM exit. A downed
+     * node cannot serve requests, so its shutdown skips them.
+     */
     static PreShutdownHooks install(ActorSystem<?> system) {
         PreShutdownHooks instance = new PreShutdownHooks();
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
@@ -35,7 +41,7 @@ public final class PreShutdownHooks {
         return instance;
     }
 
-    /** One that comes too late is closed at once. */
+    /** Registers a hook. If closing has already begun, the hook is closed on the calling thread. */
     void add(AutoCloseable hook) {
         hooks.add(hook);
         if (isClosing()) {
@@ -47,7 +53,10 @@ public final class PreShutdownHooks {
         return isClosing.get();
     }
 
-    /** Completes when all are closed, or the time is up. They may block, so they get a thread of their own. */
+    /**
+     * Closes the hooks on a dedicated thread, because they may block. The result completes when all are closed or
+     * {@link #TIMEOUT} has passed.
+     */
     CompletableFuture<Done> close() {
         if (isClosing.compareAndSet(false, true)) {
             Thread thread = new Thread(this::closeAll, "muster-callers");

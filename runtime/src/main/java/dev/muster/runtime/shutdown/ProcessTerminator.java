@@ -10,21 +10,25 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Ends a process that is there for a node when the node cannot go on or is drained, whatever other threads there are. */
+/**
+ * Exits the JVM when a node that was started with {@code startOrExit} stops unexpectedly or is drained, even if other
+ * threads are still running.
+ */
 public final class ProcessTerminator {
-    /** Unlike that of a failed start, and of a JVM that ends as it is out of memory. */
+    /** Differs from the exit codes for a failed start (2) and for running out of memory (3). */
     private static final int EXIT_CODE_STOPPED = 4;
 
-    /** No failure, so that a supervisor which restarts after failures leaves the node out. */
+    /** A drain is not a failure, so a supervisor that restarts only on failure leaves the node stopped. */
     private static final int EXIT_CODE_DRAINED = 0;
 
     private ProcessTerminator() {}
 
     /**
-     * Waits, in a thread of its own, until the actor system begins to stop, and then until it has.
+     * Starts a thread that waits for the actor system to shut down, and then exits the JVM unless the application or a
+     * JVM shutdown caused that.
      *
-     * @param decisions whom the node has downed; asked once the system has stopped
-     * @param isCloseRequested whether that is what somebody wants
+     * @param decisions supplies the node's downing decisions; called after the actor system has stopped
+     * @param isCloseRequested whether the application has closed the node
      */
     public static void exitWhenNodeStops(
             ActorSystem<?> system, Supplier<List<Decision>> decisions, BooleanSupplier isCloseRequested) {
@@ -35,7 +39,9 @@ public final class ProcessTerminator {
             return CompletableFuture.completedFuture(Done.done());
         });
         shutdown.getShutdownReason()
-                .ifPresent(shutdownReason::complete); // it may have begun before, and has no use for the task then
+                .ifPresent(
+                        shutdownReason
+                                ::complete); // the shutdown may already have begun, in which case the task never runs
         NodeDrain drain = NodeDrain.of(system);
         Runnable exitTask = () -> {
             CoordinatedShutdown.Reason reason = shutdownReason.join();
@@ -53,11 +59,14 @@ public final class ProcessTerminator {
                 System.exit(EXIT_CODE_STOPPED);
             }
         };
-        // No daemon, or the process might end before it has its exit code.
+        // Not a daemon thread, or the JVM might exit before the exit code is set.
         new Thread(exitTask, "muster-process-end").start();
     }
 
-    /** A node that ends itself need not know whether there are others that go on. */
+    /**
+     * Returns the reason for exit code 4. A node that downed itself has no evidence that the rest of the cluster
+     * survived, so it gets a different message.
+     */
     static String describeDowning(List<Decision> decisions) {
         boolean hasDownedItself = decisions.stream()
                 .anyMatch(decision -> decision.isOwnEnd() && decision.ground() != Decision.Ground.REMOVED);

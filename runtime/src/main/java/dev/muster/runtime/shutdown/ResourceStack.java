@@ -4,21 +4,24 @@ import dev.muster.membership.log.OneLineLogger;
 import java.util.ArrayDeque;
 import org.slf4j.Logger;
 
-/** What has been opened, to be closed in reverse order, whatever fails on the way. Thread safe. */
+/**
+ * A stack of open resources, which are closed in reverse order of registration. A failure to close one is logged and
+ * does not affect the others. Thread safe.
+ */
 public final class ResourceStack implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(ResourceStack.class);
 
     private final ArrayDeque<AutoCloseable> opened = new ArrayDeque<>();
 
-    /** Remembers {@code resource} and gives it back. */
+    /** Registers {@code resource} and returns it. */
     public synchronized <T extends AutoCloseable> T add(T resource) {
         opened.push(resource);
         return resource;
     }
 
     /**
-     * Closes everything. Whoever calls this meanwhile waits until all is closed, so a resource must not wait without limit for another
-     * thread: that one may be a shutdown hook which calls this.
+     * Closes all resources. A concurrent caller blocks until that is done. A resource must therefore never wait
+     * indefinitely for another thread, which may be a shutdown hook that is blocked in this method.
      */
     @Override
     public synchronized void close() {

@@ -1,4 +1,4 @@
-/** Stops a node in order, and exits the process when a node cannot continue. */
+/** Shuts a node down gracefully, and exits the process when a node cannot continue. */
 @NullMarked
 package dev.muster.runtime.shutdown;
 

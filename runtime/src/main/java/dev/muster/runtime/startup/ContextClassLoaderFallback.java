@@ -4,13 +4,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings, and the classes that they name, are looked for by the class loader of the thread. In web containers and in threads of the common
- * pool that is often one that does not know Muster.
+ * Ensures that the thread's context class loader can load Muster. Configuration files, and the classes that they name,
+ * are loaded through that loader, which in web containers and on the common pool often cannot see Muster.
  */
 final class ContextClassLoaderFallback {
     private ContextClassLoaderFallback() {}
 
-    /** Does something with the thread's class loader, or with Muster's if that one does not know it. */
+    /**
+     * Runs {@code task}, temporarily replacing the context class loader with Muster's if it cannot load Muster's
+     * classes.
+     */
     static <T> T callWithUsableLoader(Supplier<T> task) {
         Thread thread = Thread.currentThread();
         ClassLoader original = thread.getContextClassLoader();

@@ -9,9 +9,12 @@ import java.io.InputStream;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** How many files and connections the system lets this process open at once. Java itself reports a lack of them as missing classes. */
+/**
+ * Checks the process's limit on open file descriptors at startup. Java would otherwise report a shortage as missing
+ * classes.
+ */
 final class FileDescriptorLimit {
-    /** A node without others has about 90, most of them jars, and some ten more for each other member. */
+    /** A single node uses about 90 descriptors, mostly for jars, and about ten more for each other member. */
     static final int MIN_OPEN_FILES = 128;
 
     private static final String LIMITS_FILE = "/proc/self/limits";
@@ -20,16 +23,16 @@ final class FileDescriptorLimit {
     private FileDescriptorLimit() {}
 
     /**
-     * Looks at the limit, where the system tells it.
+     * Checks the limit, if the operating system exposes it.
      *
-     * @throws StartFailure if it is too low for a node
+     * @throws StartFailure if the limit is too low for a node
      */
     static void requireEnough() {
-        // Files.readString would open a library for it.
+        // Files.readString would need another descriptor to load a native library.
         try (InputStream limits = new FileInputStream(LIMITS_FILE)) {
             requireEnough(new String(limits.readAllBytes(), US_ASCII));
         } catch (IOException ignored) {
-            // Other systems than Linux have no such file.
+            // Only Linux has this file.
         }
     }
 

@@ -60,17 +60,20 @@ import org.slf4j.Logger;
 /**
  * Turns {@link NodeDeclarations} into a running node.
  *
- * <p>Start-up first reads and validates the configuration without opening anything (see {@link StartupPlan}). It then makes one or more attempts, each
- * of which is an instance of this class: the constructor opens the components, and {@link #run} starts the web server and joins the cluster. A
- * failed attempt closes everything that it opened. Another attempt follows only if a newly formed cluster was dissolved and the join timeout has
- * not expired.
+ * <p>Start-up first reads and validates the configuration without opening anything (see {@link StartupPlan}). It then
+ * makes one or more attempts, each of which is an instance of this class: the constructor opens the components, and
+ * {@link #run} starts the web server and joins the cluster. A failed attempt closes everything that it opened. Another
+ * attempt follows only if a newly formed cluster was dissolved and the join timeout has not expired.
  */
 public final class NodeStartup {
     private static final Logger LOG = OneLineLogger.of(NodeStartup.class);
     private static final Duration CONTRACT_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration LEASE_TIMEOUT = Duration.ofSeconds(10);
 
-    /** After so long the node counts as ready, as whoever has the rest may never be reached. */
+    /**
+     * After this time the node reports ready anyway, because the members with the missing data may never become
+     * reachable.
+     */
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(10);
 
     private final StartupPlan plan;
@@ -78,7 +81,7 @@ public final class NodeStartup {
     private final ClusterJoiner joiner;
     private final ReleaseManager releaseManager;
     private final NodeComponents components;
-    /** Completes when the node has joined and has the replicated data that the others have. */
+    /** Completes when the node has joined and has received the replicated data of the other members. */
     private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
 
     /** The application's declarations, with the stateful services that all attempts share. */
@@ -125,7 +128,8 @@ public final class NodeStartup {
             try {
                 StartupPlan.printFailure(failure);
             } finally {
-                System.exit(2); // also where too few files can be open to load more classes
+                // exit even if printing failed, as when there are too few file descriptors to load a class
+                System.exit(2);
             }
             throw failure;
         }
@@ -166,7 +170,9 @@ public final class NodeStartup {
         }
     }
 
-    /** Opens every component except the web server. The order matters, because {@code resources} closes them in reverse. */
+    /**
+     * Opens every component except the web server. The order matters, because {@code resources} closes them in reverse.
+     */
     private NodeStartup(StartupPlan plan, Application application, ResourceStack resources) {
         this.plan = plan;
         this.resources = resources;
@@ -233,7 +239,7 @@ public final class NodeStartup {
                 : Crdts.start(system, membership, crdtSettings);
     }
 
-    /** The one line from which a reader of the log knows what has been started, and on which data. */
+    /** Logs one line that identifies the version, the node, its cluster and its journal. */
     private static void logStart(StartupPlan plan, Membership membership, Optional<String> contents) {
         OneLineLogger.of(Node.class)
                 .info(
@@ -263,7 +269,10 @@ public final class NodeStartup {
         }
     }
 
-    /** Joins the cluster and waits until the node is up, and sees itself so. */
+    /**
+     * Joins the cluster, and waits until the node's own membership view shows it as up. The store is checked before and
+     * after the join.
+     */
     private void joinCluster(JoinDeadline deadline) {
         ActorSystem<?> system = components.system();
         Membership membership = components.membership();
@@ -290,7 +299,7 @@ public final class NodeStartup {
         } finally {
             subscription.close();
         }
-        // A member that had not seen this one yet may have changed the contract.
+        // Agree again, because a member that had not seen this node yet may have changed the release contract.
         ReleaseContract contract = awaitContract(releaseManager.joinContract());
         if (plan.needsJournal()) {
             checks.checkAfterJoin(contract);
@@ -310,7 +319,7 @@ public final class NodeStartup {
                 .whenComplete((done, failure) -> caughtUp.complete(null));
     }
 
-    /** Fails if this release would lose something of what is stored. */
+    /** Waits for the release contract from the store. The start fails if this release would lose stored data. */
     private static ReleaseContract awaitContract(CompletionStage<ReleaseContract> contract) {
         try {
             return contract.toCompletableFuture().get(CONTRACT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -329,7 +338,10 @@ public final class NodeStartup {
         }
     }
 
-    /** Entities refuse what comes before it; a node that is up has it within milliseconds, unless too few members hear it. */
+    /**
+     * Waits for the node lease, without which entities reject requests. A node that is up gets it within milliseconds,
+     * unless too few members can reach it.
+     */
     private void awaitLease() {
         try {
             components.lease().granted().toCompletableFuture().get(LEASE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -340,7 +352,10 @@ public final class NodeStartup {
         }
     }
 
-    /** A node that went on without them would show an empty set where something is stored. */
+    /**
+     * Waits until the durable keys are restored. Otherwise the application could read an empty value for a key that has
+     * stored data.
+     */
     private void awaitDurableKeys() {
         try {
             components

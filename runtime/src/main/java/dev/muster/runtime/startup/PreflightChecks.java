@@ -25,16 +25,19 @@ import java.net.UnknownHostException;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 
-/** What can be found out before anything is opened: each fault becomes one sentence. */
+/**
+ * Checks the ports, the TLS files and the store before the node starts, so that each problem is reported with a precise
+ * message.
+ */
 final class PreflightChecks {
     private static final Logger LOG = OneLineLogger.of(PreflightChecks.class);
 
     private PreflightChecks() {}
 
     /**
-     * Checks the ports and the keys.
+     * Checks that the ports can be bound and that the TLS files are usable.
      *
-     * @throws StartFailure if one of them cannot be used
+     * @throws StartFailure if a check fails
      */
     static void checkNetwork(NodeSettings settings) {
         NodeSettings.Network network = settings.network();
@@ -55,7 +58,7 @@ final class PreflightChecks {
         }
     }
 
-    /** The same for the journal of an actor system that will run with {@code config}; says who that is. */
+    /** Checks that the configured store is usable, and returns the identity of its journal. */
     static Hello.JournalIdentity checkJournal(NodeSettings settings, Config config) {
         StoreDrivers.requireDriver(settings.storage().store());
         return switch (settings.storage().store()) {
@@ -67,12 +70,14 @@ final class PreflightChecks {
         };
     }
 
-    /** The setting of the port at which a node listens. */
+    /** Returns the configuration key that determines the port on which the node listens. */
     static String bindPortKey(NodeSettings.Address address) {
         return address.isDirect() ? "muster.port" : "muster.bind-port";
     }
 
-    /** Explains why an address cannot be bound. The cause is found by experiment, because the wording of errors varies. */
+    /**
+     * Explains why an address cannot be bound. The cause is found by experiment, because the wording of errors varies.
+     */
     static String describeBindFailure(String key, String host, int port, IOException e) {
         if (SocketErrors.isPortInUse(e)) {
             return "port " + port + " on " + host
@@ -91,7 +96,10 @@ final class PreflightChecks {
                 + key.replace("port", "host");
     }
 
-    /** An address is foreign if not even a port of the system's choice can be bound on it. */
+    /**
+     * Returns whether not even an ephemeral port can be bound on the address, which means that it does not belong to
+     * this machine.
+     */
     private static boolean isNonLocalAddress(String host) {
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
             socket.bind(new InetSocketAddress(host, 0));

@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The files {@code reference.conf}, of which each module has one. Tools that pack all jars into one keep a single file of a name unless they are
- * told to append them.
+ * Checks that the {@code reference.conf} of every module is on the class path. Tools that merge jars into one keep only
+ * one file of that name unless they are configured to append them.
  */
 final class ReferenceConfCheck {
-    /** Settings by which the file of a module is known. */
+    /** For each module, a key that only its {@code reference.conf} defines. */
     private static final Map<String, String> PROBE_KEY_BY_MODULE = new TreeMap<>(Map.of(
             "muster-crdt", "pekko.actor.serializers.muster-crdt",
             "muster-membership", "muster.swim",
@@ -23,9 +23,9 @@ final class ReferenceConfCheck {
     private ReferenceConfCheck() {}
 
     /**
-     * Looks for them on the class path.
+     * Checks the class path.
      *
-     * @throws StartFailure if one is missing
+     * @throws StartFailure if a module's defaults are missing
      */
     static void requireAllModules() {
         requireAllModules(ConfigFactory.defaultReferenceUnresolved());

@@ -40,13 +40,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * A start that has been thought through and not yet begun: settings read and checked, protocol known, configuration made.
+ * Everything that is determined before a node opens any resource: its validated settings, its protocol table and the
+ * configuration of its actor system.
  *
  * @param settings the node's settings
- * @param config what the actor system runs with
- * @param types the entities to serve
- * @param protocol their protocol table
- * @param journalIdentity where their events go; known once {@link #runPreflightChecks}
+ * @param config the configuration of the actor system
+ * @param types the entity types to host
+ * @param protocol the protocol table of those types
+ * @param journalIdentity the identity of the journal; {@code NONE} until {@link #runPreflightChecks} has determined it
  */
 public record StartupPlan(
         NodeSettings settings,
@@ -56,16 +57,15 @@ public record StartupPlan(
         Hello.JournalIdentity journalIdentity) {
     private static final Logger LOG = OneLineLogger.of(StartupPlan.class);
 
-    /** Copies the types. */
     public StartupPlan {
         types = List.copyOf(types);
     }
 
     /**
-     * Reads every source of settings.
+     * Reads and validates the settings from all sources, and logs a warning for each one that has no effect.
      *
-     * @param builderSettings what the builder was given, by key
-     * @throws StartFailure if a setting or an entity type is not usable
+     * @param builderSettings the settings from the builder, by key
+     * @throws StartFailure if a setting or an entity type is invalid
      */
     public static StartupPlan create(
             Map<String, Object> builderSettings, @Nullable TlsSettings tls, List<EntityType<?>> types) {
@@ -112,7 +112,10 @@ public record StartupPlan(
         }
     }
 
-    /** A system property is a text, and Cassandra's driver wants a list of servers: commas separate them. */
+    /**
+     * Splits the Cassandra contact points at commas, because a system property is a string and the driver expects a
+     * list.
+     */
     public static Config splitContactPoints(Config properties) {
         String key = DriverSettings.CONTACT_POINTS;
         return properties.hasPath(key) && properties.getAnyRef(key) instanceof String servers
@@ -122,7 +125,7 @@ public record StartupPlan(
                 : properties;
     }
 
-    /** What this node says of itself to whoever asks. */
+    /** Returns this node's response to a join handshake. */
     Hello.Response handshakeResponse() {
         return new Hello.Response(
                 settings.clusterName(),
@@ -134,12 +137,10 @@ public record StartupPlan(
                 DowningSettingValues.fromConfig(config));
     }
 
-    /** Whether this node keeps replicated data in the journal. */
     boolean hasDurableKeys() {
         return !config.getStringList(NodeConfig.DURABLE_KEYS).isEmpty();
     }
 
-    /** Whether this node writes to the journal. */
     boolean needsJournal() {
         return hasDurableKeys() || types.stream().anyMatch(StartupPlan::usesJournal);
     }
@@ -152,9 +153,9 @@ public record StartupPlan(
     }
 
     /**
-     * Finds out what can be found out before anything is opened, and who the journal is.
+     * Checks the ports, the TLS files and the store, and returns a plan that includes the journal's identity.
      *
-     * @throws StartFailure if something cannot be used
+     * @throws StartFailure if a check fails
      */
     public StartupPlan runPreflightChecks() {
         PreflightChecks.checkNetwork(settings);
@@ -167,9 +168,9 @@ public record StartupPlan(
     }
 
     /**
-     * Opens the journal's file if this node writes to one, until the node is closed.
+     * Opens the SQLite journal, if this node uses one, and keeps it open until {@code resources} is closed.
      *
-     * @throws StartFailure if it cannot be used
+     * @throws StartFailure if the file cannot be used
      */
     SharedJournalVerifier openJournal(ResourceStack resources) {
         if (!needsJournal() || settings.storage().store() != NodeSettings.Storage.Store.SQLITE) {
@@ -182,7 +183,7 @@ public record StartupPlan(
         }
     }
 
-    /** Where entities keep what they store, and what is there, for the log. */
+    /** Describes the journal's location and contents for the startup log. */
     String describeJournal(Optional<String> contents) {
         if (!needsJournal()) {
             return "no journal, because no entity stores anything";
@@ -196,7 +197,7 @@ public record StartupPlan(
                         + config.getStringList("datastax-java-driver.basic.contact-points");
     }
 
-    /** The sentence for whatever made the start fail. */
+    /** Converts an exception from startup into a failure with a message for the operator. */
     public StartFailure toStartFailure(RuntimeException e) {
         if (e instanceof StartFailure failure) {
             return failure;
@@ -213,12 +214,11 @@ public record StartupPlan(
         return new StartFailure("the node could not be started: " + e.getMessage(), e);
     }
 
-    /** The failure for an address that cannot be bound. */
     public static StartFailure bindFailure(String key, String host, int port, IOException e) {
         return new StartFailure(PreflightChecks.describeBindFailure(key, host, port, e), e);
     }
 
-    /** Prints the sentence, and the stack only if it was asked for. */
+    /** Prints the failure's message to standard error, and its stack trace if {@code muster.stacktrace} is true. */
     public static void printFailure(StartFailure failure) {
         PrintStream out = System.err;
         out.println("muster: " + failure.getMessage());
@@ -227,7 +227,10 @@ public record StartupPlan(
         }
     }
 
-    /** Nothing if the file has a fault, which is what the failure tells of then. */
+    /**
+     * Returns an empty configuration if {@code application.conf} is invalid, in which case that is the failure being
+     * reported.
+     */
     private static Config applicationConfigOrEmpty() {
         try {
             return loadApplicationConfig();

@@ -4,14 +4,17 @@ import dev.muster.runtime.NodeSettings.Storage.Store;
 import dev.muster.runtime.StartFailure;
 import java.util.Locale;
 
-/** The drivers of the stores, of which a program may have brought both, one or none. */
+/**
+ * Checks for the driver of a store. Both drivers are optional dependencies, so an application may have either, both or
+ * neither.
+ */
 public final class StoreDrivers {
     private StoreDrivers() {}
 
     /**
-     * Looks for the driver of a store that a node is going to use.
+     * Checks that the store's driver is on the class path.
      *
-     * @throws StartFailure if it is not on the class path
+     * @throws StartFailure if it is not
      */
     public static void requireDriver(Store store) {
         if (isOnClassPath(store)) {

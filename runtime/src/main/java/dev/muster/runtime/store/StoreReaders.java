@@ -24,7 +24,10 @@ public final class StoreReaders {
                 : new CassandraStoreReader(classic);
     }
 
-    /** The same for the start-up checks, whose module does not know the stores. */
+    /**
+     * Opens a reader as a {@link StoreView}, for the startup checks in the sharding module, which cannot depend on the
+     * persistence module.
+     */
     public static StoreView openView(ClassicActorSystemProvider system, NodeSettings settings) {
         return new ReaderBackedView(open(system, settings));
     }

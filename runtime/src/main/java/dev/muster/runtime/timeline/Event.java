@@ -5,15 +5,19 @@ import static java.util.Objects.requireNonNull;
 import java.time.Instant;
 
 /**
- * One thing that happened on this node.
+ * An entry in a node's {@link Timeline}.
  *
- * @param sequence position on this node's timeline, from 1, without gaps
- * @param at when it was recorded, by this node's clock
- * @param kind a short lower-case word to filter by, such as {@code member} or {@code shard}
- * @param text one line for people
+ * @param sequence the event's position in the timeline; starts at 1 and has no gaps
+ * @param at when the event was recorded, by the node's clock
+ * @param kind a short lower-case category to filter by, such as {@code member} or {@code shard}
+ * @param text a human-readable description on one line
  */
 public record Event(long sequence, Instant at, String kind, String text) {
-    /** Checks the arguments. */
+    /**
+     * Validates the arguments.
+     *
+     * @throws IllegalArgumentException if {@code sequence} is not positive or {@code kind} is blank
+     */
     public Event {
         if (sequence < 1) {
             throw new IllegalArgumentException("sequence must be positive, was " + sequence);

@@ -8,11 +8,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * The last {@value #CAPACITY} events of one node. The oldest event is forgotten when the ring is full; a reader notices by
- * a first sequence above the one it asked for. Any thread may record and read.
+ * An in-memory log of the last {@value #CAPACITY} events on one node. Muster records membership changes, downing
+ * decisions and shard moves, and an application may record its own events. The console shows the most recent ones.
+ *
+ * <p>When the log is full, the oldest event is discarded. A reader can detect this from a gap in the sequence numbers.
+ * This class is thread safe.
  */
 public final class Timeline {
-    /** How many events are kept. */
+    /** The maximum number of events that are retained. */
     public static final int CAPACITY = 1024;
 
     private final Clock clock;
@@ -20,17 +23,19 @@ public final class Timeline {
     private final CopyOnWriteArrayList<Consumer<Event>> listeners = new CopyOnWriteArrayList<>();
     private long lastSequence;
 
-    /** An empty timeline whose events are stamped by {@code clock}. */
+    /** Creates an empty timeline that takes its timestamps from {@code clock}. */
     public Timeline(Clock clock) {
         this.clock = clock;
     }
 
     /**
-     * Adds an event and tells the subscribers, on the calling thread, in the order of the sequence numbers.
+     * Appends an event and passes it to all subscribers on the calling thread. Subscribers see events in sequence
+     * order.
      *
-     * @param kind a short lower-case word to filter by
-     * @param text one line for people
+     * @param kind a short lower-case category to filter by
+     * @param text a human-readable description on one line
      * @return the recorded event
+     * @throws IllegalArgumentException if {@code kind} is blank
      */
     public synchronized Event record(String kind, String text) {
         Event event = new Event(lastSequence + 1, clock.instant(), kind, text);
@@ -43,12 +48,21 @@ public final class Timeline {
         return event;
     }
 
-    /** The kept events after {@code sequence}, oldest first; 0 gives all that are kept. */
+    /**
+     * Returns the retained events whose sequence number is greater than {@code sequence}, oldest first. Pass 0 to get
+     * all of them.
+     */
     public synchronized List<Event> since(long sequence) {
         return ring.stream().filter(event -> event.sequence() > sequence).toList();
     }
 
-    /** Calls {@code listener} for every event from now on, on the recording thread: it must be quick and must not throw. */
+    /**
+     * Subscribes to future events.
+     *
+     * @param listener called on the recording thread while the timeline is locked; it must return quickly and must not
+     *     throw
+     * @return a subscription to close in order to unsubscribe
+     */
     public Subscription subscribe(Consumer<Event> listener) {
         listeners.add(listener);
         return () -> listeners.remove(listener);

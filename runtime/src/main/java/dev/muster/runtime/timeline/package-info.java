@@ -1,4 +1,4 @@
-/** What happened on this node, newest last, in a ring that forgets the oldest. */
+/** A bounded, in-memory log of recent events on a node. */
 @NullMarked
 package dev.muster.runtime.timeline;
 

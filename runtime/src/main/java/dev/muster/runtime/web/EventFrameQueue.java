@@ -6,8 +6,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one client has still to be sent, bounded. Of a snapshot only the newest is kept; when the box is full, the oldest event is
- * dropped, and a snapshot only where there is none, as it may not be sent again for long. Not thread safe: its owner guards it.
+ * A bounded queue of frames for one client of an event stream. It keeps only the newest snapshot of each name. When the
+ * queue is full, it drops the oldest event. It drops a snapshot only if it holds no event, because a snapshot may not
+ * be published again for a long time. Not thread safe; the owner must synchronize.
  */
 final class EventFrameQueue {
     private final int capacity;
@@ -21,7 +22,7 @@ final class EventFrameQueue {
         this.capacity = capacity;
     }
 
-    /** Adds a frame; a snapshot replaces the waiting one of the same name. */
+    /** Appends a frame. A snapshot replaces the queued snapshot of the same name. */
     void offer(Frame frame) {
         if (frame.kind() == Frame.Kind.SNAPSHOT) {
             frames.removeIf(
@@ -33,13 +34,13 @@ final class EventFrameQueue {
         frames.addLast(frame);
     }
 
-    /** The oldest waiting frame, or null. */
+    /** Removes and returns the oldest frame, or returns null if the queue is empty. */
     @Nullable
     Frame poll() {
         return frames.pollFirst();
     }
 
-    /** All that waits, the oldest first. */
+    /** Returns a copy of the queued frames, oldest first. */
     List<Frame> frames() {
         return List.copyOf(frames);
     }
@@ -48,7 +49,7 @@ final class EventFrameQueue {
         return frames.size();
     }
 
-    /** How many frames were lost for want of room; a replaced snapshot is not lost. */
+    /** Returns how many frames were dropped because the queue was full. Replaced snapshots are not counted. */
     long droppedCount() {
         return droppedCount;
     }
@@ -77,7 +78,7 @@ final class EventFrameQueue {
             }
         }
 
-        /** The frame as the event-stream format wants it: each line of the data in its own field. */
+        /** Formats the frame as {@code text/event-stream}, with one {@code data} field per line of the payload. */
         String toWireFormat() {
             StringBuilder text = new StringBuilder("event: ").append(name).append('\n');
             boolean isOneLine = data.indexOf('\n') < 0 && data.indexOf('\r') < 0; // much faster than the pattern

@@ -16,21 +16,29 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * One path of server-sent events and the clients that listen to it.
+ * A stream of server-sent events on one path, together with its connected clients. Create one with
+ * {@link Routes#events}.
  *
- * <p>No client can hold up another: each has a queue of {@value #QUEUED_FRAMES} frames and a thread of its own, a snapshot
- * replaces the one that still waits, and a client that does not take a write for five seconds is cut off. More than
- * {@value #MAX_CLIENTS} clients are sent away, to come back after some seconds. Any thread may publish. Who comes, or comes back, gets the newest snapshot of each name first.
+ * <p>The stream carries two kinds of messages. An <em>event</em> goes only to the clients that are connected when it is
+ * published. A <em>snapshot</em> represents current state: a client that connects or reconnects first receives the
+ * latest snapshot of each name.
+ *
+ * <p>A slow client cannot delay the others. Each client has its own thread and a queue of {@value #QUEUED_FRAMES}
+ * messages, and is disconnected if a write blocks for five seconds. Beyond {@value #MAX_CLIENTS} clients, new ones are
+ * instructed to retry in five seconds. This class is thread safe.
  */
 public final class EventStream {
-    /** How many clients one stream serves. */
+    /** The maximum number of clients that one stream serves concurrently. */
     public static final int MAX_CLIENTS = 64;
-    /** How many frames wait for one client before the oldest is dropped. */
+    /** The capacity of each client's queue. When the queue is full, its oldest event is dropped. */
     public static final int QUEUED_FRAMES = 64;
 
     static final String MEDIA_TYPE = "text/event-stream";
 
-    /** After an error status a browser never comes back, after a stream that ends it does. */
+    /**
+     * A rejected client gets status 200 and a stream that ends at once, because browsers reconnect after that but not
+     * after an error status.
+     */
     private static final String FULL_RESPONSE =
             ": this node serves " + MAX_CLIENTS + " clients of this stream already\nretry: 5000\n\n";
 
@@ -43,7 +51,10 @@ public final class EventStream {
     private final Supplier<String> snapshot;
     private final Function<WebRequest, AutoCloseable> onConnect;
     private final List<EventStreamClient> clients = new CopyOnWriteArrayList<>();
-    /** The newest snapshots, for who comes later; guarded by itself, so that nobody misses one while he comes. */
+    /**
+     * The latest snapshots, for clients that connect later. Its monitor guards both publishing and registration, so
+     * that a connecting client misses no snapshot.
+     */
     private final EventFrameQueue latestSnapshots = new EventFrameQueue(QUEUED_FRAMES);
 
     private final AtomicInteger admittedCount = new AtomicInteger();
@@ -58,14 +69,26 @@ public final class EventStream {
         this.onConnect = onConnect;
     }
 
-    /** Sends an event to everyone who listens now. Under overload the oldest waiting one is dropped. */
+    /**
+     * Sends an event to all connected clients, without waiting for them. If a client's queue is full, its oldest event
+     * is dropped.
+     *
+     * @param name the event name, a non-empty single line
+     * @param data the payload, which may have several lines
+     * @throws IllegalArgumentException if the name is empty or contains a line break
+     */
     public void publish(String name, String data) {
         broadcast(new EventFrameQueue.Frame(EventFrameQueue.Frame.Kind.EVENT, name, data));
     }
 
     /**
-     * Sends a named snapshot to everyone who listens now, and to who comes later until there is a newer one; it replaces the waiting
-     * snapshot of that name. Of more than {@value #QUEUED_FRAMES} names the oldest is forgotten.
+     * Sends a snapshot to all connected clients, and retains it for clients that connect later. It replaces any
+     * retained or queued snapshot of the same name. Snapshots are retained for at most {@value #QUEUED_FRAMES} names;
+     * beyond that, the oldest is discarded.
+     *
+     * @param name the event name, a non-empty single line
+     * @param data the payload, which may have several lines
+     * @throws IllegalArgumentException if the name is empty or contains a line break
      */
     public void publishSnapshot(String name, String data) {
         EventFrameQueue.Frame frame = new EventFrameQueue.Frame(EventFrameQueue.Frame.Kind.SNAPSHOT, name, data);
@@ -75,17 +98,20 @@ public final class EventStream {
         }
     }
 
-    /** How many clients listen. */
+    /** Returns the number of connected clients. */
     public int clients() {
         return clients.size();
     }
 
-    /** How many clients were cut off because they did not read. */
+    /** Returns the total number of clients that were disconnected because they stopped reading. */
     public long cutOff() {
         return cutOff.get();
     }
 
-    /** How many frames were dropped because a client was too slow for them. */
+    /**
+     * Returns the total number of messages that were dropped from the queues of slow clients. A client's drops are
+     * added when it disconnects.
+     */
     public long dropped() {
         return dropped.get();
     }
@@ -95,9 +121,9 @@ public final class EventStream {
     }
 
     /**
-     * Takes over a call, or ends it when there is no room. Does not wait for the client.
+     * Connects a client, or turns it away if the stream is full or closed. Does not block on the client.
      *
-     * @return ends when the client has gone
+     * @return a future that completes when the client has disconnected
      */
     CompletableFuture<Void> accept(HttpCall call, WebRequest request) throws IOException {
         if (admittedCount.incrementAndGet() > MAX_CLIENTS || isClosed) {
@@ -116,7 +142,7 @@ public final class EventStream {
         }
     }
 
-    /** Runs in the client's own thread: a snapshot may take long, and a request must not wait for it. */
+    /** Runs on the client's own thread, because taking a snapshot may be slow and must not block a request thread. */
     private AutoCloseable onClientConnected(WebRequest request) {
         publishSnapshotIfChanged();
         return onConnect.apply(request);
@@ -139,7 +165,10 @@ public final class EventStream {
         }
     }
 
-    /** Has {@code sampler} look whether the snapshot has changed, and tell the clients if so; called some times a second. */
+    /**
+     * Takes a new snapshot on {@code sampler} and publishes it if it has changed. Does nothing without clients, or
+     * while a refresh is still running.
+     */
     void refreshSnapshotAsync(Executor sampler) {
         if (!clients.isEmpty() && isRefreshing.compareAndSet(false, true)) {
             sampler.execute(() -> {
@@ -152,7 +181,7 @@ public final class EventStream {
         }
     }
 
-    /** Cuts off every client whose present write has lasted for too long. */
+    /** Disconnects every client whose current write has exceeded {@link #WRITE_TIMEOUT_NANOS}. */
     void disconnectStalledClients(long nowNanos) {
         for (EventStreamClient client : clients) {
             if (client.isStalled(nowNanos, WRITE_TIMEOUT_NANOS)) {
@@ -162,7 +191,7 @@ public final class EventStream {
         }
     }
 
-    /** Does not wait for a snapshot that is being taken. */
+    /** Disconnects all clients and rejects new ones, without waiting for a snapshot in progress. */
     void close() {
         synchronized (latestSnapshots) {
             isClosed = true;

@@ -13,10 +13,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * One listener of an event stream: a bounded outbox and a thread that writes from it.
+ * One client of an event stream, with a bounded queue of frames and a thread that writes them.
  *
- * <p>The thread may block in a write. Interrupting it closes the connection's channel, which is how a stalled client is
- * cut off: closing the exchange from another thread would itself wait for the stalled write.
+ * <p>The thread may block in a write. A stalled client is disconnected by interrupting that thread, which closes the
+ * connection's channel. Closing the exchange from another thread would not work, because it waits for the stalled
+ * write.
  */
 final class EventStreamClient {
     private static final Logger LOG = OneLineLogger.of(EventStreamClient.class);
@@ -42,7 +43,7 @@ final class EventStreamClient {
         this.writer.setDaemon(true);
     }
 
-    /** The result ends when the client has gone. */
+    /** Starts the writer thread, and returns a future that completes when the client has disconnected. */
     CompletableFuture<Void> start() {
         writer.start();
         return disconnected;
@@ -65,7 +66,7 @@ final class EventStreamClient {
         return isWriting && !isStopped && nowNanos - writingSinceNanos > timeoutNanos;
     }
 
-    /** Ends the client's thread and with it the connection; returns at once. */
+    /** Stops the writer thread, which closes the connection. Does not wait for that. */
     void stop() {
         isStopped = true;
         writer.interrupt();

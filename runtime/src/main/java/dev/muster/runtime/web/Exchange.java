@@ -6,31 +6,38 @@ import java.io.OutputStream;
 import java.util.Map;
 import java.util.Optional;
 
-/** One request as some web server has received it, and the way to its answer. Every method may block. */
+/**
+ * An HTTP request and the means to respond to it, independent of any web server. Implement this interface as an adapter
+ * for your own server, and pass it to {@link Pages#serve}. Every method may block.
+ */
 public interface Exchange {
-    /** The length of an answer that goes on until it is closed. */
+    /** The body length to pass to {@link #respond} for a streaming response, which lasts until its stream is closed. */
     long STREAM = -1;
 
-    /** The method, in upper case. */
+    /** Returns the HTTP method in upper case. */
     String method();
 
-    /** The path with its percent escapes, without the prefix under which the server has put the pages. */
+    /**
+     * Returns the request path, still percent-encoded, without any prefix under which the server has mounted the
+     * routes.
+     */
     String rawPath();
 
-    /** What stands behind the {@code ?}, with its percent escapes; empty if nothing does. */
+    /** Returns the query string, still percent-encoded and without the {@code ?}; empty if there is none. */
     String rawQuery();
 
-    /** The first value of a header of the request. */
+    /** Returns the first value of a request header, or an empty value if the header is absent. */
     Optional<String> header(String name);
 
-    /** The body of the request. */
+    /** Returns the stream from which to read the request body. */
     InputStream body() throws IOException;
 
     /**
-     * Sends status and headers; called once.
+     * Sends the status and the headers. Muster calls this method once per request.
      *
      * @param bodyBytes the length of the body, or {@link #STREAM}
-     * @return where the body is written, perhaps by another thread; it is closed when the answer is whole
+     * @return the stream for the response body; Muster may write to it from another thread, and closes it when the
+     *     response is complete
      */
     OutputStream respond(int status, Map<String, String> headers, long bodyBytes) throws IOException;
 }

@@ -1,16 +1,18 @@
 package dev.muster.runtime.web;
 
 /**
- * Answers one request. Sixteen run at once, and may block for a while, not forever; 256 further requests wait, and more get 503.
+ * Handles an HTTP request to a route. A handler may block, but not indefinitely, and must be thread safe: the built-in
+ * server runs up to 16 handlers concurrently, queues 256 further requests, and rejects any more with status 503.
  */
 @FunctionalInterface
 public interface Handler {
     /**
-     * Answers {@code request}.
+     * Handles a request and returns the response.
      *
-     * @throws IllegalArgumentException if the request makes no sense; the client gets 400 with the message
-     * @throws Exception on any other failure; it is logged and the client gets 500 without the details. The same
-     *     happens if the handler throws an {@link Error} or returns null
+     * @throws IllegalArgumentException if the request is invalid; the client gets status 400 with the exception's
+     *     message
+     * @throws Exception on any other failure, which is logged; the client gets status 500 without the details. The same
+     *     happens if the handler throws an {@link Error} or returns null.
      */
     WebResponse handle(WebRequest request) throws Exception;
 }

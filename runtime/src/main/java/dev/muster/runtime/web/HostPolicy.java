@@ -8,33 +8,36 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which names this server answers to. A page of a foreign site may make a browser send requests to a loopback port (DNS
- * rebinding); its requests carry the foreign name in Host or Origin, and are refused.
+ * Decides which Host and Origin headers the server accepts. A page from another site can make a browser send requests
+ * to a loopback port, for example through DNS rebinding. Such requests carry that site's name in one of the two
+ * headers, and are rejected.
  *
- * @param host the address the server is bound to
- * @param names what else it answers to
+ * @param host the address to which the server is bound
+ * @param names the additional host names that are accepted
  */
 record HostPolicy(HostName host, List<HostName> names) {
     private static final String COMMON_DIRECTIVES =
             "object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 
-    /** The content security policy of pages that another server serves. */
+    /** The content security policy for routes that the application's own server serves. */
     static final String SAME_ORIGIN_POLICY = "default-src 'self'; " + COMMON_DIRECTIVES;
 
-    /** RFC 6454, section 7.1. {@link java.net.URI} finds no host in a name with an underscore, which browsers accept. */
+    /**
+     * RFC 6454, section 7.1. {@link java.net.URI} finds no host in a name with an underscore, which browsers accept.
+     */
     private static final Pattern ORIGIN =
             Pattern.compile("[A-Za-z][A-Za-z0-9+.-]*://([\\w.-]+|\\[[0-9A-Fa-f:.]+])(?::[0-9]+)?");
 
     private static final Set<HostName> LOOPBACK =
             Set.of(HostName.of("localhost"), HostName.of("127.0.0.1"), HostName.of("::1"));
 
-    /** The policy of a server that is bound to the address {@code host}; all are written as in a setting. */
+    /** Creates a policy from the values of {@code muster.web-host} and {@code muster.web-names}. */
     static HostPolicy of(String host, List<String> names) {
         return new HostPolicy(
                 HostName.of(host), names.stream().map(HostName::of).toList());
     }
 
-    /** Whether a Host header names this server, by any port. */
+    /** Returns whether a Host header refers to this server. The port is ignored. */
     boolean allowsHost(@Nullable String header) {
         if (header == null) {
             return false;
@@ -44,7 +47,7 @@ record HostPolicy(HostName host, List<HostName> names) {
             return true;
         }
         if (host.isWildcard()) {
-            // Rebinding needs a name that the foreign site controls, and an address is none.
+            // Any literal address is safe, because DNS rebinding needs a name that the attacker controls.
             return name.isIpLiteral() || LOOPBACK.contains(name);
         }
         return host.isLoopback() && LOOPBACK.contains(name);
@@ -72,7 +75,10 @@ record HostPolicy(HostName host, List<HostName> names) {
                 || (originHost.isLoopback() && targetHost.isLoopback());
     }
 
-    /** The content security policy: nothing from elsewhere, and connections and frames only to nodes on the same host. */
+    /**
+     * Returns the content security policy, which allows content only from the same origin, and connections and frames
+     * only to nodes on the same host.
+     */
     String contentSecurityPolicy() {
         String bound = "http://" + host.toUriHost() + ":*";
         String peers = host.isLoopback() ? "http://127.0.0.1:* http://localhost:* " + bound : bound;

@@ -17,7 +17,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** One request on its way to an answer: it is {@linkplain #readRequest read}, then {@linkplain #respond answered}, perhaps by another thread. */
+/**
+ * The processing of one HTTP request, independent of the server that received it. The request is first
+ * {@linkplain #readRequest read} and validated, and then {@linkplain #respond handled}, possibly on another thread.
+ */
 final class HttpCall {
     private static final Logger LOG = OneLineLogger.of(HttpCall.class);
     private static final int MAX_DRAINED_BYTES = 1024 * 1024;
@@ -66,7 +69,10 @@ final class HttpCall {
         }
     }
 
-    /** Reads the request whole. False if it was refused, and so has its answer. */
+    /**
+     * Reads and validates the complete request. Returns false if it was rejected, in which case the response has been
+     * sent.
+     */
     boolean readRequest() throws IOException {
         try {
             Routes.Match match = routes.match(exchange.method(), rawPath);
@@ -94,16 +100,16 @@ final class HttpCall {
         }
     }
 
-    /** Whether the handler of a request that has been read never waits. */
+    /** Returns whether the matched route's handler never blocks. Call this only after the request has been read. */
     boolean isQuick() {
         return Objects.requireNonNull(route).isQuick();
     }
 
     /**
-     * Answers a request that has been read.
+     * Runs the handler and sends its response. Call this only after the request has been read.
      *
-     * @param beforeSending runs when the handler has done, so that from then on only the client can be slow
-     * @return ends when the answer is whole, which only for an event stream is later
+     * @param beforeSending runs after the handler has returned, when any further delay is the client's fault
+     * @return a future that completes when the response has ended; it is already complete except for an event stream
      */
     CompletableFuture<Void> respond(Runnable beforeSending) throws IOException {
         Routes.Route found = Objects.requireNonNull(route);
@@ -112,7 +118,7 @@ final class HttpCall {
             return found.stream().accept(this, parsedRequest);
         }
         WebResponse response = invokeHandler(found.handler(), parsedRequest);
-        // A write from an interrupted thread closes the connection, so the flag is set aside until the response is out.
+        // Writing from an interrupted thread closes the connection, so clear the flag until the response has been sent.
         boolean wasInterrupted = Thread.interrupted();
         try {
             beforeSending.run();
@@ -126,8 +132,8 @@ final class HttpCall {
     }
 
     /**
-     * Reads what the client is still sending, within a bound, and answers: a connection that is closed with bytes unread is reset, and the reset would
-     * overtake the answer.
+     * Discards a bounded amount of the request body, and then sends the rejection. Closing a connection with unread
+     * bytes would reset it, and the client might never receive the response.
      */
     void reject(WebResponse rejection) throws IOException {
         InputStream body = exchange.body();
@@ -153,10 +159,10 @@ final class HttpCall {
         }
     }
 
-    /** Begins an answer that goes on until the result is closed. */
+    /** Starts a streaming response, which lasts until the returned stream is closed. */
     OutputStream startStream(String mediaType) throws IOException {
         headers.put("Content-Type", mediaType);
-        headers.put("X-Accel-Buffering", "no"); // or nginx holds events back until its buffer is full
+        headers.put("X-Accel-Buffering", "no"); // otherwise nginx holds events back until its buffer is full
         OutputStream out = exchange.respond(200, headers, Exchange.STREAM);
         WebToken token = Objects.requireNonNull(route).token();
         return token == null
@@ -215,7 +221,10 @@ final class HttpCall {
         }
     }
 
-    /** An answer that goes on for only as long as the token of its request is that of the node. Not thread safe. */
+    /**
+     * A response stream that fails once the request's token is no longer valid, so that replacing the token also ends
+     * open streams. The token is rechecked at most every five seconds. Not thread safe.
+     */
     private static final class TokenCheckingStream extends FilterOutputStream {
         private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 

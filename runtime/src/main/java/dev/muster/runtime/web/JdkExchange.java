@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A request to the JDK's server. */
+/** Adapts a request of the JDK's HTTP server to {@link Exchange}. */
 final class JdkExchange implements Exchange {
     /**
-     * The JDK writes the head and the body of a response separately. Without TCP_NODELAY, the body then waits about 40 ms
-     * for a delayed acknowledgment, unless the connection is closed behind it. The only switch for TCP_NODELAY is this
-     * JVM-wide property, so setting it is left to the application.
+     * The JDK writes the head and the body of a response separately. Without TCP_NODELAY, the body then waits about 40
+     * ms for a delayed acknowledgment, unless the connection is closed behind it. The only switch for TCP_NODELAY is
+     * this JVM-wide property, so setting it is left to the application.
      */
     private static final boolean HAS_NO_DELAY = Boolean.getBoolean("sun.net.httpserver.nodelay");
 
@@ -63,7 +63,7 @@ final class JdkExchange implements Exchange {
         if (bodyBytes > 0 && !HAS_NO_DELAY) {
             exchange.getResponseHeaders().set("Connection", "close");
         }
-        // The JDK has it the other way round: 0 is a stream, and -1 no body.
+        // The JDK uses the opposite convention: 0 means a stream, and -1 means no body.
         exchange.sendResponseHeaders(status, bodyBytes == STREAM ? 0 : bodyBytes == 0 ? -1 : bodyBytes);
         return new FilterOutputStream(exchange.getResponseBody()) {
             private boolean hasFailed;

@@ -12,12 +12,12 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the one piece of JSON that is easy to get wrong: a string. */
+/** A helper for handlers that build JSON by hand and need to quote strings correctly. */
 public final class Json {
-    /** No mapper, which a node that is asked whether it is ready should not have to load. */
+    /** Uses only Jackson's streaming API, so that a readiness probe does not have to load an {@code ObjectMapper}. */
     private static final JsonFactory FACTORY = new JsonFactory().setCharacterEscapes(new Escapes());
 
-    /** Writes one value, or the members of one object. */
+    /** Writes one JSON value, or the fields of one object. */
     @FunctionalInterface
     interface JsonWriter {
         void writeTo(JsonGenerator json) throws IOException;
@@ -25,13 +25,16 @@ public final class Json {
 
     private Json() {}
 
-    /** {@code text} in quotes, with everything escaped that JSON wants escaped, and {@code <} too, so that it is safe in HTML. */
+    /**
+     * Returns {@code text} as a JSON string literal, including the quotes. In addition to what JSON requires, {@code <}
+     * is escaped, so that the result can be embedded in an HTML script element.
+     */
     public static String quote(String text) {
         Objects.requireNonNull(text, "text");
         return writer(json -> json.writeString(text));
     }
 
-    /** The object with these members, on one line. */
+    /** Returns a JSON object with the given fields, on one line. */
     static String writeObject(JsonWriter fields) {
         return writer(json -> {
             json.writeStartObject();
@@ -50,7 +53,10 @@ public final class Json {
         return text.toString();
     }
 
-    /** Also what would end a script, or a line of one, and halves of characters, which UTF-8 cannot carry alone. */
+    /**
+     * Also escapes characters that would end an HTML script element or a JavaScript line, and surrogates, which UTF-8
+     * cannot encode when they are unpaired.
+     */
     private static final class Escapes extends CharacterEscapes {
         private final int[] codes = standardAsciiEscapesForJSON();
 

@@ -12,8 +12,15 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
 /**
- * Routes that are ready to be served by any web server. That server decides who may connect, and by which names; the limits of requests, the token and
- * the refusal of other sites' pages are the same as with {@link WebServer}. Thread safe.
+ * Serves {@link Routes} through any web server. To serve a node's routes from your own server, adapt each request to an
+ * {@link Exchange}:
+ *
+ * <pre>{@code
+ * node.pages().serve(new MyExchange(request, response));
+ * }</pre>
+ *
+ * <p>The body size limit, the token check and the rejection of cross-site requests are the same as with
+ * {@link WebServer}. Your server decides who may connect, and under which host names. This class is thread safe.
  */
 public final class Pages implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Pages.class);
@@ -24,19 +31,22 @@ public final class Pages implements AutoCloseable {
     private final ScheduledExecutorService ticker =
             Executors.newSingleThreadScheduledExecutor(daemonThreadFactory("muster-web-ticker"));
 
-    /** At most a thread for each stream to which somebody listens: a snapshot that takes long holds up nobody else. */
+    /** Uses at most one thread per stream that has clients, so that a slow snapshot does not delay other streams. */
     private final ExecutorService samplers = Executors.newCachedThreadPool(daemonThreadFactory("muster-web-snapshot"));
 
-    /** Serves {@code routes}, which must not change afterward, with no additional names. */
+    /**
+     * Creates an instance that serves {@code routes}, which must not change afterward, and accepts no additional host
+     * names.
+     */
     public Pages(Routes routes) {
         this(routes, List.of());
     }
 
     /**
-     * Serves {@code routes}, which must not change afterward.
+     * Creates an instance that serves {@code routes}, which must not change afterward.
      *
-     * @param names the host names whose pages may send requests even if a reverse proxy has replaced the Host header;
-     *     a node passes {@code muster.web-names}
+     * @param names the host names whose pages may send requests even if a reverse proxy has replaced the Host header; a
+     *     node passes {@code muster.web-names}
      */
     public Pages(Routes routes, List<String> names) {
         this.routes = routes;
@@ -48,9 +58,11 @@ public final class Pages implements AutoCloseable {
     }
 
     /**
-     * Answers one request, and returns when the answer is whole: for an event stream when the client has gone, or these pages are closed.
+     * Handles one request on the calling thread, and blocks until the response is complete. For an event stream, that
+     * is when the client disconnects or this instance is closed.
      *
-     * @throws IOException if the client has gone before that
+     * @throws IOException if reading the request or writing the response fails, for example because the client has
+     *     disconnected
      */
     public void serve(Exchange exchange) throws IOException {
         HttpCall call = new HttpCall(exchange, routes, HostPolicy.SAME_ORIGIN_POLICY, names);
@@ -59,7 +71,7 @@ public final class Pages implements AutoCloseable {
         }
     }
 
-    /** Ends every event stream, and sends away who asks for one. Other requests are still answered. */
+    /** Ends all event streams and rejects new ones. Other requests are still served. */
     @Override
     public void close() {
         ticker.shutdownNow();
@@ -67,8 +79,8 @@ public final class Pages implements AutoCloseable {
         routes.streams().forEach(EventStream::close);
     }
 
-    /** Runs a task some times a second, until these pages are closed. */
-    @SuppressWarnings("FutureReturnValueIgnored") // a tick catches whatever it meets; closing ends the ticker
+    /** Runs a task every {@value #TICK_INTERVAL_MILLIS} ms until this instance is closed. */
+    @SuppressWarnings("FutureReturnValueIgnored") // the task catches every exception, and close() stops the ticker
     void scheduleOnTick(Runnable task) {
         Runnable guarded = () -> {
             try {

@@ -13,23 +13,27 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Presence as clients of Phoenix Presence read it: an object with a member for each key, such as {@code
- * {"ann":{"metas":[{"phx_ref":"1f-1","device":"phone"}]}}}, where each of the {@code metas} is a session with its metadata.
+ * Formats presence as JSON for clients of Phoenix Presence. The format is an object with one field per key, such as
+ * {@code {"ann":{"metas":[{"phx_ref":"1f-1","device":"phone"}]}}}. Each element of {@code metas} is one session with
+ * its metadata.
  */
 public final class PresenceJson {
     private static final String REFERENCE_FIELD = "phx_ref";
 
     private PresenceJson() {}
 
-    /** Who is present, for {@code Presence.syncState}. */
+    /** Returns the complete presence state as JSON, for the client's {@code Presence.syncState}. */
     public static String state(Collection<Entry> entries) {
         return Json.writeObject(json -> writeEntries(json, entries));
     }
 
-    /** What changed, for {@code Presence.syncDiff}: {@code {"joins":{...},"leaves":{...}}}. */
+    /**
+     * Returns a change as JSON of the form {@code {"joins":{...},"leaves":{...}}}, for the client's
+     * {@code Presence.syncDiff}. An updated session appears only under {@code joins}.
+     */
     public static String diff(Diff diff) {
         List<Entry> joined = diff.joined().stream().map(Change::entry).toList();
-        // A session keeps its reference when it is updated, so its new metadata takes the place of the old.
+        // An updated session keeps its reference, so the client replaces the old metadata without a leave.
         List<Entry> left = diff.left().stream()
                 .filter(change -> change.cause() != Cause.UPDATED)
                 .map(Change::entry)

@@ -11,8 +11,11 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads that read requests. The JDK's server gives one to each request that has begun, also to one of which no more comes. So a request
- * that finds no idle thread gets a new one, up to {@value #MAX_THREADS}; where others wait for a thread, those that have read for longest make way.
+ * The thread pool that reads requests for the JDK's HTTP server.
+ *
+ * <p>That server occupies a thread from the first byte of a request, even if the rest never arrives. To keep slow
+ * clients from delaying others, the pool starts a new thread whenever none is idle, up to {@value #MAX_THREADS}. Once
+ * requests have to queue, a shorter timeout evicts the slowest readers.
  */
 final class RequestReaderPool implements Executor {
     static final int MAX_THREADS = 512;
@@ -32,7 +35,10 @@ final class RequestReaderPool implements Executor {
     private final ThreadPoolExecutor threads;
     private final Map<Thread, Long> readStartNanosByThread = new ConcurrentHashMap<>();
 
-    /** Takes only what an idle thread takes at once, as a pool starts a further thread only when its queue refuses. */
+    /**
+     * Accepts a task only if an idle thread takes it immediately, because {@link ThreadPoolExecutor} starts another
+     * thread only when its queue rejects a task.
+     */
     private static final class HandOffQueue extends LinkedTransferQueue<Runnable> {
         @Override
         public boolean offer(Runnable request) {
@@ -44,7 +50,7 @@ final class RequestReaderPool implements Executor {
         threads = new ThreadPoolExecutor(0, MAX_THREADS, 10, TimeUnit.SECONDS, queue, factory, this::enqueueOrReject);
     }
 
-    /** All threads are taken. */
+    /** The pool's rejection handler, which is called when all threads are busy. */
     private void enqueueOrReject(Runnable request, ThreadPoolExecutor pool) {
         if (pool.isShutdown() || queue.size() >= MAX_QUEUED_REQUESTS) {
             throw new RejectedExecutionException("too many requests are waiting to be read");
@@ -57,7 +63,7 @@ final class RequestReaderPool implements Executor {
         try {
             threads.execute(() -> runWithReadTimeout(exchange));
         } catch (OutOfMemoryError noThread) {
-            // An error would end the server's only thread that accepts; after an exception it closes one connection.
+            // An Error would kill the server's only accept thread, whereas an exception just closes this connection.
             throw new RejectedExecutionException("the process cannot start another thread", noThread);
         }
     }
@@ -71,7 +77,7 @@ final class RequestReaderPool implements Executor {
         }
     }
 
-    /** The request of this thread is here; from now on it is not interrupted. */
+    /** Records that the current thread has read its complete request, so that the read timeout no longer applies. */
     void markRequestRead() {
         readStartNanosByThread.remove(Thread.currentThread());
     }

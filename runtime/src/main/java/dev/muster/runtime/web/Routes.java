@@ -14,9 +14,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a web server answers to. Filled before the server starts, by one thread; the first route that matches wins.
+ * The routing table of a web server. A node passes one to the callback of {@code Node.Builder.web}:
  *
- * <p>A path is literal but for segments like {@code {id}}, which match any one segment that is not empty.
+ * <pre>{@code
+ * routes.get("/hello/{name}", request -> WebResponse.text("Hello, " + request.parameter("name")));
+ * routes.withToken().post("/reset", request -> WebResponse.noContent());
+ * }</pre>
+ *
+ * <p>A path must start with {@code /}, or an {@link IllegalArgumentException} is thrown. It is matched literally,
+ * except that a segment such as {@code {id}} matches any one non-empty segment. The first matching route handles a
+ * request.
+ *
+ * <p>This class is not thread safe. Add all routes from one thread, before the server starts.
  */
 public final class Routes {
     private final List<Route> routes;
@@ -24,7 +33,7 @@ public final class Routes {
     private final WebToken token;
     private final boolean needsToken;
 
-    /** No routes yet, and no token. */
+    /** Creates an empty table without a token, so that routes added through {@link #withToken} reject every request. */
     public Routes() {
         this(WebToken.NONE);
     }
@@ -41,36 +50,41 @@ public final class Routes {
     }
 
     /**
-     * The same routes; but what is added through the result answers only to requests with the token of {@code muster.web-token-file}, sent as
-     * {@code Authorization: Bearer TOKEN}. Others get 401, or 403 if the node has no token.
+     * Returns a view of this table whose added routes require the token in {@code muster.web-token-file}, sent as
+     * {@code Authorization: Bearer TOKEN}. Other requests to those routes get status 401, or 403 if the node has no
+     * token. Routes that are added to this object directly are not affected.
      */
     public Routes withToken() {
         return new Routes(routes, streams, token, true);
     }
 
-    /** Answers GET and HEAD on {@code path}. */
+    /** Adds a route for GET and HEAD requests, and returns this table. The handler may block. */
     public Routes get(String path, Handler handler) {
         return addRoute("GET", path, handler, null, false);
     }
 
     /**
-     * Answers GET and HEAD on {@code path}, however many other handlers block: for whoever watches the node, also by HTTP/1.0 without a Host.
+     * Adds a route for GET and HEAD requests that is served even while all handler threads are blocked, and returns
+     * this table. This is meant for health checks and monitoring, so the route also accepts HTTP/1.0 requests without a
+     * Host header.
      *
-     * @param handler must not wait for anything
+     * @param handler runs on the thread that read the request, and must not block
      */
     public Routes quick(String path, Handler handler) {
         return addRoute("GET", path, handler, null, true);
     }
 
-    /** Answers POST on {@code path}. */
+    /** Adds a route for POST requests, and returns this table. The handler may block. */
     public Routes post(String path, Handler handler) {
         return addRoute("POST", path, handler, null, false);
     }
 
     /**
-     * Serves a file of the class path on {@code path}; its media type follows from its name.
+     * Adds a route that serves a class path resource, and returns this table. The resource is read once, by this
+     * method, and its media type is derived from its file extension.
      *
-     * @throws IllegalArgumentException if there is no such file
+     * @param classpathResource the resource name, without a leading slash
+     * @throws IllegalArgumentException if the resource does not exist
      */
     public Routes resource(String path, String classpathResource) {
         byte[] content = readResource(classpathResource);
@@ -79,20 +93,23 @@ public final class Routes {
     }
 
     /**
-     * Serves server-sent events on {@code path}. A client gets {@code snapshot} as the event {@code snapshot} at once, and
-     * again whenever it has changed; it is asked for at most five times a second, and only while someone listens.
+     * Adds a route that serves server-sent events. Each client receives the supplier's value as an event named
+     * {@code snapshot} when it connects, and again whenever the value changes.
      *
-     * @param snapshot called on the stream's own thread; must be quick
-     * @return the stream, to publish further events on
+     * @param snapshot supplies the current state and should return quickly. It is called on a background thread when a
+     *     client connects, and polled five times per second while any client is connected.
+     * @return the stream, on which further events can be published
      */
     public EventStream events(String path, Supplier<String> snapshot) {
         return events(path, snapshot, request -> () -> {});
     }
 
     /**
-     * Serves server-sent events as {@link #events(String, Supplier)} does, and tells when a client comes and goes.
+     * Adds a route like {@link #events(String, Supplier)}, with a callback for clients that connect and disconnect.
      *
-     * @param onConnect called when a client has connected, on its own thread; what it returns is closed when the client is gone
+     * @param onConnect called on the client's own thread when it has connected; the returned resource is closed when
+     *     the client disconnects
+     * @return the stream, on which further events can be published
      */
     public EventStream events(String path, Supplier<String> snapshot, Function<WebRequest, AutoCloseable> onConnect) {
         EventStream stream = new EventStream(snapshot, onConnect);
@@ -111,15 +128,15 @@ public final class Routes {
         return this;
     }
 
-    /** The event streams among the routes. */
+    /** Returns the event streams that have been added to this table. */
     public List<EventStream> streams() {
         return List.copyOf(streams);
     }
 
-    /** The first route for the path and method; if only other methods fit, they are in {@code allowed}. */
+    /** Finds the first route for the method and path. */
     Match match(String method, String rawPath) {
         String effectiveMethod = method.equals("HEAD") ? "GET" : method;
-        // Decoded only after the split, so that an escaped slash stays inside its segment.
+        // Decode after splitting, so that an escaped slash stays inside its segment.
         List<String> segments =
                 Stream.of(rawPath.split("/", -1)).map(Routes::decodePath).toList();
         List<String> allowedMethods = new ArrayList<>();
@@ -167,10 +184,16 @@ public final class Routes {
         };
     }
 
-    /** What the path led to. */
+    /**
+     * The result of a lookup. If no route matches, {@code route} is null and {@code allowedMethods} lists the methods
+     * that the path does support.
+     */
     record Match(@Nullable Route route, Map<String, String> parameters, List<String> allowedMethods) {}
 
-    /** One path with its method; {@code isQuick} if its handler never waits, and a {@code token} if it needs one. */
+    /**
+     * One entry of the table. {@code isQuick} means that the handler never blocks, and {@code token} is null unless the
+     * route requires one.
+     */
     record Route(
             String method,
             List<String> segments,
@@ -178,7 +201,7 @@ public final class Routes {
             @Nullable EventStream stream,
             boolean isQuick,
             @Nullable WebToken token) {
-        /** Whether it is for those who watch the node, and not for browsers. */
+        /** Returns whether this is a health or monitoring route, as opposed to one for browsers. */
         boolean isProbe() {
             return isQuick && stream == null;
         }

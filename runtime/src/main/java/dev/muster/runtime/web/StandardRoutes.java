@@ -6,7 +6,7 @@ import dev.muster.runtime.health.PrometheusText;
 import dev.muster.runtime.health.Readiness;
 import java.util.List;
 
-/** The paths that every node serves: {@code /live}, {@code /ready}, {@code /metrics}, {@code /decisions}. */
+/** The routes that every node serves: {@code /live}, {@code /ready}, {@code /metrics} and {@code /decisions}. */
 public final class StandardRoutes {
     private final Node node;
 
@@ -14,7 +14,7 @@ public final class StandardRoutes {
         this.node = node;
     }
 
-    /** Adds the paths; they come first, so that no route of the user hides them. */
+    /** Adds the routes. Call this first, so that no application route can shadow them. */
     public void addTo(Routes routes) {
         routes.quick("/live", request -> livenessResponse());
         routes.quick("/ready", request -> readinessResponse());
@@ -49,7 +49,7 @@ public final class StandardRoutes {
         return WebResponse.of(503, "application/json", document);
     }
 
-    /** Whom this node has downed, in lines that {@code muster sbr replay} reads. */
+    /** Returns this node's downing decisions, one per line, in the format that {@code muster sbr replay} reads. */
     private String formatDecisions() {
         StringBuilder lines = new StringBuilder();
         node.membership()

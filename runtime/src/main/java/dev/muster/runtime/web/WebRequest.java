@@ -6,24 +6,25 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * One request, already read and bounded.
+ * An HTTP request, completely read and decoded, as a {@link Handler} receives it.
  *
- * @param method the method, in upper case
- * @param path the path, decoded
- * @param parameters what stood for the {@code {name}} segments of the route
- * @param query the query's parameters, decoded; of a repeated name the last one
- * @param body the body as UTF-8 text, at most {@link WebServer#MAX_BODY_BYTES} bytes; empty if there was none
+ * @param method the HTTP method, in upper case
+ * @param path the percent-decoded path
+ * @param parameters the values of the route's {@code {name}} segments, by name
+ * @param query the decoded query parameters; if a name is repeated, the last value wins
+ * @param body the body as UTF-8 text of at most {@link WebServer#MAX_BODY_BYTES} bytes; empty if the request has none
  */
 public record WebRequest(
         String method, String path, Map<String, String> parameters, Map<String, String> query, String body) {
-    /** Copies the maps. */
+    /** Creates a request with unmodifiable copies of the maps. */
     public WebRequest {
         parameters = Collections.unmodifiableMap(new TreeMap<>(parameters));
         query = Collections.unmodifiableMap(new TreeMap<>(query));
     }
 
     /**
-     * The segment of the path that stood for {@code {name}} in the route.
+     * Returns the value of the path segment {@code {name}} of the route. For a query parameter, use
+     * {@link #query(String)}.
      *
      * @throws IllegalStateException if the route has no such segment
      */
@@ -36,7 +37,7 @@ public record WebRequest(
         return value;
     }
 
-    /** The query parameter {@code name}, if it was given. */
+    /** Returns the value of a query parameter, or an empty value if the request does not have it. */
     public Optional<String> query(String name) {
         return Optional.ofNullable(query.get(name));
     }

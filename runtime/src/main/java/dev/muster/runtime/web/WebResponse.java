@@ -8,12 +8,13 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * What a handler answers with.
+ * An HTTP response that a {@link Handler} returns. Create one with {@link #text}, {@link #json}, {@link #noContent},
+ * {@link #problem} or {@link #of}, and add headers with {@link #with}.
  *
- * @param status HTTP status, 200 to 599
- * @param contentType media type of the body
- * @param body the body; the array is not copied and must not change afterwards
- * @param headers further headers by name
+ * @param status the HTTP status, 200 to 599
+ * @param contentType the media type of the body
+ * @param body the body; the array is not copied and must not be modified afterward
+ * @param headers additional headers by name
  */
 @SuppressWarnings("ArrayRecordComponent") // responses are sent, never compared
 public record WebResponse(int status, String contentType, byte[] body, Map<String, String> headers) {
@@ -23,9 +24,9 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
     private static final Pattern HEADER_NAME = Pattern.compile("[!#$%&'*+.^_`|~0-9A-Za-z-]+");
 
     /**
-     * Checks the status and the headers, and copies the headers, as {@link #with} describes.
+     * Validates the status, and validates and copies the headers as {@link #with} describes.
      *
-     * @throws IllegalArgumentException if the status is out of range or a header cannot be sent
+     * @throws IllegalArgumentException if the status is out of range or a header is invalid
      */
     public WebResponse {
         if (status < 200 || status > 599) {
@@ -39,27 +40,40 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
         headers = Collections.unmodifiableMap(checked);
     }
 
-    /** 200 with a JSON document that the caller has already written. */
+    /**
+     * Returns a response with status 200 and the media type {@code application/json}.
+     *
+     * @param document serialized JSON, which is sent without validation
+     */
     public static WebResponse json(String document) {
         return of(200, "application/json", document);
     }
 
-    /** 200 with plain text. */
+    /** Returns a response with status 200 and a plain-text body in UTF-8. */
     public static WebResponse text(String text) {
         return of(200, "text/plain; charset=utf-8", text);
     }
 
-    /** 204: done, nothing to say. */
+    /** Returns a response with status 204 and no body. */
     public static WebResponse noContent() {
         return new WebResponse(204, "text/plain", new byte[0], Map.of());
     }
 
-    /** Any status with a text of any media type. */
+    /**
+     * Returns a response with the given status and media type, whose body is encoded as UTF-8.
+     *
+     * @throws IllegalArgumentException if the status is not between 200 and 599
+     */
     public static WebResponse of(int status, String contentType, String body) {
         return new WebResponse(status, contentType, body.getBytes(StandardCharsets.UTF_8), Map.of());
     }
 
-    /** A problem document (RFC 9457) with {@code detail} as its sentence. */
+    /**
+     * Returns an error response whose body is an RFC 9457 problem document.
+     *
+     * @param status the HTTP status, from which the document's title is derived
+     * @param detail a human-readable explanation
+     */
     public static WebResponse problem(int status, String detail) {
         String document = Json.writeObject(json -> {
             json.writeNumberField("status", status);

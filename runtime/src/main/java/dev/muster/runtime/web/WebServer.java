@@ -19,17 +19,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The JDK's HTTP server with the bounds a node needs: few threads, small bodies, known hosts, and errors that say what is
- * wrong as problem documents. A request can be refused in many ways, but none of them reaches past this class.
+ * A small HTTP server for {@link Routes}, built on the JDK's server. It limits threads, body size and accepted host
+ * names, and reports errors as RFC 9457 problem documents. A node starts one if {@code muster.web-port} is set. The
+ * server does not support TLS.
  *
- * <p>Requests are read, and {@link Routes#quick quick} ones answered, by other threads than those of the handlers that may block: a node whose
- * pages all wait still says that it lives. A client that does not take its answer in time loses its connection.
+ * <p>Handlers that may block run on a pool of 16 threads. Separate threads read the requests and run the
+ * {@linkplain Routes#quick quick} handlers, so that health checks succeed even while all other handlers are blocked. A
+ * client is disconnected if it takes more than ten seconds to send a request, or more than 30 seconds to read the
+ * response.
  */
 public final class WebServer implements AutoCloseable {
-    /** The largest request body that is read; a longer one gets 413. */
+    /** The maximum size of a request body, 64 KiB. A request with a larger body gets status 413. */
     public static final int MAX_BODY_BYTES = 64 * 1024;
 
-    /** How long a client may take to read an answer. */
+    /** How long a client may take to read a response. */
     static final long RESPONSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private static final Logger LOG = OneLineLogger.of(WebServer.class);
@@ -37,7 +40,7 @@ public final class WebServer implements AutoCloseable {
     private static final int HANDLER_THREADS = 16;
     private static final int MAX_QUEUED_REQUESTS = 256;
 
-    /** A connection for which there is no room is tried again by its client only after a second. */
+    /** Generous, because a client whose connection does not fit into the backlog retries only after a second. */
     private static final int BACKLOG = 1024;
 
     private final HttpServer server;
@@ -47,7 +50,7 @@ public final class WebServer implements AutoCloseable {
     private final ThreadPoolExecutor handlers = newHandlerPool();
     private final Pages pages;
 
-    /** The threads that write an answer, and since when. */
+    /** The threads that are writing a response, with the time at which each began. */
     private final Map<Thread, Long> writeStartNanosByThread = new ConcurrentHashMap<>();
 
     private WebServer(HttpServer server, HostPolicy policy, Routes routes) {
@@ -70,12 +73,12 @@ public final class WebServer implements AutoCloseable {
     }
 
     /**
-     * Binds and serves.
+     * Starts a server, which the caller must close.
      *
-     * @param host the address to bind
-     * @param port the port to bind; 0 takes a free one
-     * @param names the DNS names by which clients may ask, beside the address
-     * @param routes what to answer; must not change any more
+     * @param host the address to listen on
+     * @param port the port to listen on; 0 picks a free one
+     * @param names the DNS names that are accepted in the Host and Origin headers, in addition to the address
+     * @param routes the routes to serve, which must not change afterward
      * @throws IOException if the address cannot be bound
      */
     public static WebServer start(String host, int port, List<String> names, Routes routes) throws IOException {
@@ -88,19 +91,27 @@ public final class WebServer implements AutoCloseable {
         return web;
     }
 
-    /** Where the server listens. */
+    /** Returns the server's base URI, with the port that was actually bound. */
     public URI address() {
         return URI.create("http://" + policy.host().toUriHost() + ":"
                 + server.getAddress().getPort());
     }
 
-    /** Refuses new requests but the quick ones, and gives those that have begun five seconds to finish. */
+    /**
+     * Begins a graceful shutdown. From now on, requests get status 503, except those for {@linkplain Routes#quick
+     * quick} routes and event streams. Blocks until the requests in progress have finished, for at most five seconds.
+     *
+     * @throws InterruptedException if the thread is interrupted while waiting
+     */
     public void drain() throws InterruptedException {
         handlers.shutdown();
         handlers.awaitTermination(DRAIN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Stops listening and ends every event stream; returns within about a second. */
+    /**
+     * Stops listening, ends all event streams and interrupts running handlers. Returns within about a second. Call
+     * {@link #drain} first to let requests in progress finish.
+     */
     @Override
     public void close() {
         pages.close();
@@ -109,7 +120,10 @@ public final class WebServer implements AutoCloseable {
         handlers.shutdownNow();
     }
 
-    /** An interrupt closes the channel that a thread writes to; closing the exchange would itself wait for the write. */
+    /**
+     * Interrupts the threads whose client is too slow, which closes their channels. Closing the exchange instead would
+     * wait for the blocked write.
+     */
     void disconnectStalledClients(long nowNanos) {
         readers.interruptOverdueReaders(nowNanos);
         writeStartNanosByThread.forEach((writer, sinceNanos) -> {
@@ -121,8 +135,9 @@ public final class WebServer implements AutoCloseable {
 
     /**
      * The JDK's server releases a broken connection only if this method throws. After {@link HttpExchange#close} alone,
-     * it keeps the connection's buffers forever. So the thread stays here until the response has ended, even if another
-     * thread writes it. The limits on handlers and event streams bound the number of such threads.
+     * it keeps the connection's buffers forever. The thread therefore stays in this method until the response has
+     * ended, even if another thread writes it. The limits on handlers and event streams bound the number of such
+     * threads.
      */
     private void handleExchange(HttpExchange exchange) throws IOException {
         try {
@@ -181,8 +196,8 @@ public final class WebServer implements AutoCloseable {
     private @Nullable WebResponse checkHostHeader(HttpExchange exchange, HttpCall call) {
         String host = exchange.getRequestHeaders().getFirst("Host");
         if (host == null || host.isBlank()) {
-            // Load balancers ask so whether a node is ready; a browser, which a foreign page could use, always names a
-            // host.
+            // Load balancers send health checks without a Host header. That is safe to allow, because a browser always
+            // sends one.
             boolean isAllowed = host != null || exchange.getProtocol().equals("HTTP/1.0");
             return isAllowed && call.isProbe() ? null : WebResponse.problem(400, "the request has no Host header");
         }

@@ -11,9 +11,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The secret for pages that change something or show what users have stored. Its file is read for each request, so it can be replaced at any time. */
+/**
+ * The bearer token that protects routes which change something or expose user data. Its file is read for every request,
+ * so that the token can be rotated at any time.
+ */
 public final class WebToken {
-    /** That of a node without a file: nobody has it. */
+    /** The value for a node without a token file. It rejects every request. */
     public static final WebToken NONE = new WebToken(null);
 
     private static final String SETTING = "muster.web-token-file";
@@ -28,9 +31,9 @@ public final class WebToken {
     }
 
     /**
-     * The token in a file; {@link #NONE} if the name is empty.
+     * Returns the token that is stored in a file, or {@link #NONE} if the file name is empty.
      *
-     * @throws IllegalArgumentException if the file has no usable token
+     * @throws IllegalArgumentException if the file does not contain a valid token
      */
     public static WebToken fromFile(String file) {
         if (file.isEmpty()) {
@@ -40,12 +43,12 @@ public final class WebToken {
         return new WebToken(Path.of(file));
     }
 
-    /** No routes yet; those that are added {@linkplain Routes#withToken with a token} need this one. */
+    /** Returns an empty routing table whose {@linkplain Routes#withToken protected routes} require this token. */
     public Routes newRoutes() {
         return new Routes(this);
     }
 
-    /** The answer to a request that does not have the token. */
+    /** Checks an Authorization header. Returns the error response to send, or empty if the header has the token. */
     Optional<WebResponse> findRejection(Optional<String> authorization) {
         if (file == null) {
             return Optional.of(WebResponse.problem(

@@ -1,4 +1,7 @@
-/** The node's small web server: routes, server-sent events, and the bounds that keep a bad client from hurting a node. */
+/**
+ * A node's built-in web server: routes, server-sent events, and the limits that protect the node from misbehaving
+ * clients.
+ */
 @NullMarked
 package dev.muster.runtime.web;
 

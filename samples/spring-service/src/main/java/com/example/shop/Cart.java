@@ -4,7 +4,7 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.spring.EntityComponent;
 
-/** What one customer has chosen. */
+/** An event-sourced entity that represents one customer's shopping cart. */
 @EntityComponent
 public final class Cart extends EventSourcedEntity<Cart, Cart.Total, Cart.Added> {
     public sealed interface Command<R> extends Request<Cart, R> permits Add, Show {}

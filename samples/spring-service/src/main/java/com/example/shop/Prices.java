@@ -3,7 +3,7 @@ package com.example.shop;
 import java.util.Map;
 import org.springframework.stereotype.Component;
 
-/** An ordinary bean, which all carts share. */
+/** An ordinary singleton bean that is shared by all carts. */
 @Component
 class Prices {
     private final Map<String, Long> centsByItem = Map.of("tea", 250L, "jam", 320L);

@@ -8,7 +8,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
 
-/** A service with carts. Each process of it is a node, and any of them answers for any cart. */
+/** A sample shopping cart service. Each process runs one node, and any process can serve requests for any cart. */
 @SpringBootApplication
 public class Shop {
     public static void main(String[] arguments) {
@@ -20,7 +20,7 @@ public class Shop {
         return NodeCustomizer.entitySettings(Cart.class, settings -> settings.withAskTimeout(Duration.ofSeconds(20)));
     }
 
-    /** Traces go to the log, so that they can be seen without a collector. */
+    /** Exports spans to the log, so that traces are visible without a collector. */
     @Bean
     SpanExporter loggingSpanExporter() {
         return LoggingSpanExporter.create();

@@ -3,10 +3,10 @@ package dev.muster.samples.demo;
 import java.util.List;
 
 /**
- * How the clicks of one sender were answered.
+ * The results of one client's click requests.
  *
- * @param acknowledged clicks whose answer said that they count
- * @param inDoubt clicks that were sent and not answered so: they may count or not
+ * @param acknowledged the number of clicks that were acknowledged
+ * @param inDoubt the number of clicks that were sent but not acknowledged, and so may or may not have been counted
  */
 record ClickCounts(long acknowledged, long inDoubt) {
     static final ClickCounts NONE = new ClickCounts(0, 0);

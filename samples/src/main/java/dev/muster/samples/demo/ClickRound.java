@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** Clickers that start one by one and stop together, one for each node. */
+/** One phase of load, with one {@link Clicker} per node. Clickers are added one at a time and stop together. */
 final class ClickRound {
     private static final long STOP_TIMEOUT_MILLIS = 14_000;
 
@@ -16,12 +16,11 @@ final class ClickRound {
         this.cluster = cluster;
     }
 
-    /** Clicks on this node, too. */
     void addClicker(DemoNodeProcess node) {
         clickers.put(keyOf(node), Clicker.start(node.name(), cluster.client(node), () -> !isStopped));
     }
 
-    /** Stops clicking and waits for the last answers. */
+    /** Stops all clickers and waits for their last requests to complete. */
     void stop() throws InterruptedException {
         isStopped = true;
         for (Clicker clicker : clickers.values()) {
@@ -29,12 +28,12 @@ final class ClickRound {
         }
     }
 
-    /** Whether each of these nodes has acknowledged a visit that was sent after an instant. */
+    /** Returns whether each of the nodes has acknowledged a visit that was sent after the given time. */
     boolean allAcknowledgedVisitSince(long sinceNanos, List<DemoNodeProcess> nodes) {
         return nodes.stream().allMatch(node -> clickerFor(node).lastVisitNanos() - sinceNanos > 0);
     }
 
-    /** How long a visit took at most through these nodes until it was acknowledged, in seconds. */
+    /** Returns the longest time that a visit through any of the nodes waited for its acknowledgment. */
     double longestWaitSeconds(List<DemoNodeProcess> nodes) {
         return nodes.stream()
                         .mapToLong(node -> clickerFor(node).longestWaitNanos())
@@ -69,7 +68,7 @@ final class ClickRound {
                 + (visits.inDoubt() + clicks.inDoubt()) + " unacknowledged";
     }
 
-    /** A node that is started again has the name of the one before. */
+    /** The key includes the process id because a restarted node keeps its name. */
     private static String keyOf(DemoNodeProcess node) {
         return node.name() + " " + node.pid();
     }

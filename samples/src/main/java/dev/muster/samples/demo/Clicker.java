@@ -3,14 +3,13 @@ package dev.muster.samples.demo;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** Clicks on both counters of one node's page, one click after the other, and keeps the tally. */
+/** Generates load on one node: a background thread increments both counters in turn and counts the results. */
 final class Clicker {
     private static final long PAUSE_MILLIS = 20;
 
     private final NodeClient client;
     private final BooleanSupplier shouldContinue;
     private final Thread thread;
-    // These are written by the thread that clicks, and by no other.
     private volatile ClickCounts visits = ClickCounts.NONE;
     private volatile ClickCounts clicks = ClickCounts.NONE;
     private volatile long lastVisitNanos;
@@ -23,7 +22,7 @@ final class Clicker {
         thread.setDaemon(true);
     }
 
-    /** Clicks from now on, for as long as {@code shouldContinue} says so. */
+    /** Starts a thread that clicks until {@code shouldContinue} returns false. */
     static Clicker start(String name, NodeClient client, BooleanSupplier shouldContinue) {
         Clicker clicker = new Clicker(name, client, shouldContinue);
         clicker.lastVisitNanos = System.nanoTime();
@@ -39,17 +38,19 @@ final class Clicker {
         return clicks;
     }
 
-    /** When the last acknowledged visit was sent; before the first one, when clicking began. */
+    /**
+     * Returns the time at which the last acknowledged visit was sent, or the start time if none has been acknowledged.
+     */
     long lastVisitNanos() {
         return lastVisitNanos;
     }
 
-    /** How long a visit took at most until it was acknowledged, if need be after more than one attempt. */
+    /** Returns the longest time from the first attempt of a visit to its acknowledgment, including retries. */
     long longestWaitNanos() {
         return longestWaitNanos;
     }
 
-    /** Waits until the last click has been answered. */
+    /** Waits for the last request to complete and the thread to exit. */
     void awaitTermination(long timeoutMillis) throws InterruptedException {
         thread.join(timeoutMillis);
         if (thread.isAlive()) {
@@ -82,7 +83,7 @@ final class Clicker {
         return switch (result) {
             case ACKNOWLEDGED -> counts.plus(new ClickCounts(1, 0));
             case IN_DOUBT -> counts.plus(new ClickCounts(0, 1));
-            case NOT_SENT -> counts; // nobody was there, so nothing can count
+            case NOT_SENT -> counts; // The connection was refused, so the click cannot have been counted.
         };
     }
 }

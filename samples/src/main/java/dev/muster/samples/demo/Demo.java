@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Starts the demo's node processes and does what the keys say, or runs the {@link ScriptedCheck}. */
+/**
+ * The entry point of {@code ./muster demo}. It starts the node processes and then either handles key presses or runs
+ * the {@link ScriptedCheck}.
+ */
 public final class Demo {
     private static final PrintStream OUT = System.out;
 
@@ -29,12 +32,13 @@ public final class Demo {
     }
 
     /**
-     * Runs the demo. Exit codes: 0 if all is well, 1 if the script found a fault or a node did not start, 2 if the
-     * arguments make no sense or another demo runs on the same folder.
+     * Runs the demo. The exit code is 0 on success, 1 if a check failed or a node did not start, and 2 if the arguments
+     * are invalid or another demo is using the same directory.
      *
-     * @param arguments {@code --script} for no person, {@code --fresh} for counters at zero, {@code --network} and a name for
-     *     another network than the best this machine has, {@code --store cassandra} for another store than a file
-     * @throws Exception if the machine fails us in a way nobody foresaw
+     * @param arguments {@code --script} runs the scripted check instead of reading keys, {@code --fresh} deletes the
+     *     data of earlier runs, {@code --network MODE} selects how partitions are made, and {@code --store cassandra}
+     *     uses Cassandra instead of SQLite
+     * @throws Exception if an unexpected error occurs, such as an I/O failure
      */
     public static void main(String[] arguments) throws Exception {
         long startNanos = System.nanoTime();
@@ -145,7 +149,7 @@ public final class Demo {
         Thread.currentThread().join();
     }
 
-    /** Ends the process, and with it the nodes, if the script should hang in spite of its own limits. */
+    /** Exits the process, which also stops the nodes, if the scripted check hangs despite its own timeouts. */
     private static void timeout(Duration timeout) {
         Thread thread = new Thread(
                 () -> {

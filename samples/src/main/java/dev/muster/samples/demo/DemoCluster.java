@@ -18,13 +18,16 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The node processes of one demo, all on this machine and sharing one journal. Thread safe. */
+/** The node processes of one demo. They all run on this machine and share one journal. Thread safe. */
 final class DemoCluster implements AutoCloseable {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
     private static final int MAX_NODES = 7;
 
-    /** The setting of Pekko by which the network knows whose connection it is. */
+    /**
+     * The Pekko setting for the source address of outbound connections, by which the network identifies the connecting
+     * node.
+     */
     private static final String OUTBOUND_HOST_SETTING = "pekko.remote.artery.advanced.tcp.outbound-client-hostname";
 
     private final Path directory;
@@ -38,7 +41,10 @@ final class DemoCluster implements AutoCloseable {
     private int lastNumber;
     private boolean isClosed;
 
-    /** A cluster without nodes whose logs go to {@code directory}, on a network and a store that it closes with itself. */
+    /**
+     * Creates an empty cluster whose logs go to {@code directory}. Closing the cluster also closes the network and the
+     * store.
+     */
     DemoCluster(Path directory, DemoNetwork network, DemoStore store) {
         this.directory = directory;
         this.network = network;
@@ -46,9 +52,9 @@ final class DemoCluster implements AutoCloseable {
     }
 
     /**
-     * Starts the first nodes, the second and third at once, and waits until all are up.
+     * Starts the first node, then the second and third in parallel, and waits until all three are up.
      *
-     * @throws IllegalStateException if one does not come up; the message says why
+     * @throws IllegalStateException if a node does not come up
      */
     List<DemoNodeProcess> startInitialNodes() throws IOException, InterruptedException {
         writeToken();
@@ -63,9 +69,9 @@ final class DemoCluster implements AutoCloseable {
     }
 
     /**
-     * Starts one node more and waits until it is up.
+     * Starts one more node and waits until it is up.
      *
-     * @throws IllegalStateException if it does not come up, or there are enough; the message says why
+     * @throws IllegalStateException if the node does not come up, or the maximum number of nodes is already running
      */
     DemoNodeProcess addNode() throws IOException, InterruptedException {
         if (liveNodes().size() >= MAX_NODES) {
@@ -75,10 +81,10 @@ final class DemoCluster implements AutoCloseable {
     }
 
     /**
-     * Starts those nodes again that have ended by themselves, each at its place, and waits until they are up.
+     * Restarts the nodes that shut themselves down, under their previous names, and waits until they are up.
      *
      * @return the new processes
-     * @throws IllegalStateException if one does not come up; the message says why
+     * @throws IllegalStateException if a node does not come up
      */
     List<DemoNodeProcess> restartExitedNodes() throws IOException, InterruptedException {
         List<String> names = new ArrayList<>();
@@ -104,24 +110,23 @@ final class DemoCluster implements AutoCloseable {
         return started;
     }
 
-    /** The file with the token of all nodes, a new one for each demo. */
+    /** Returns the file with the console token that all nodes share. Each run of the demo generates a new token. */
     Path tokenFile() {
         return directory.resolve("token");
     }
 
-    /** A temporary file is made so that only its owner reads it. */
+    /** Writes the token through a temporary file, because temporary files are created readable only by their owner. */
     private void writeToken() throws IOException {
         Path temporaryFile = Files.createTempFile(Files.createDirectories(directory), "token", "");
         Files.writeString(temporaryFile, UUID.randomUUID() + "\n");
         Files.move(temporaryFile, tokenFile(), StandardCopyOption.REPLACE_EXISTING);
     }
 
-    /** The network between the nodes. */
     DemoNetwork network() {
         return network;
     }
 
-    /** Whether each living node shows exactly the living ones as members, all reachable. */
+    /** Returns whether every live node reports exactly the live nodes as its reachable members. */
     boolean isConverged() throws InterruptedException {
         List<DemoNodeProcess> liveNodes = liveNodes();
         SortedSet<String> names = new TreeSet<>();
@@ -135,17 +140,16 @@ final class DemoCluster implements AutoCloseable {
         return true;
     }
 
-    /** The nodes whose processes live. */
     synchronized List<DemoNodeProcess> liveNodes() {
         return nodes.stream().filter(DemoNodeProcess::isAlive).toList();
     }
 
-    /** A client of one node's page. */
+    /** Returns a client for the HTTP API of the node. */
     NodeClient client(DemoNodeProcess node) {
         return new NodeClient(http, node.startupFuture().join().page());
     }
 
-    /** The node on which the entity counter lives, as the first node says that knows. */
+    /** Returns the node that owns the visits counter, according to the first node that reports a live owner. */
     Optional<DemoNodeProcess> findVisitsOwner() throws InterruptedException {
         for (DemoNodeProcess node : liveNodes()) {
             Optional<String> owner =
@@ -160,7 +164,7 @@ final class DemoCluster implements AutoCloseable {
         return Optional.empty();
     }
 
-    /** Ends all nodes, by force where asking is not enough. */
+    /** Stops all nodes gracefully, and kills those that do not exit in time. */
     @Override
     public void close() {
         List<DemoNodeProcess> all;
@@ -177,7 +181,7 @@ final class DemoCluster implements AutoCloseable {
         }
     }
 
-    /** The name of a node that was not there before. A log of that name is of an earlier demo. */
+    /** Returns an unused node name and deletes any log file that an earlier demo left under that name. */
     private synchronized String allocateNodeName() throws IOException {
         lastNumber++;
         String name = "n" + lastNumber;
@@ -204,7 +208,7 @@ final class DemoCluster implements AutoCloseable {
         return node;
     }
 
-    /** Who has started a process knows first that it has ended. */
+    /** Notifies the other nodes of an exit, which the parent process sees sooner than their failure detectors do. */
     private void reportExitToPeers(DemoNodeProcess exited) {
         if (exited.startupFuture().isDone() && !exited.startupFuture().isCompletedExceptionally()) {
             liveNodes()
@@ -213,7 +217,10 @@ final class DemoCluster implements AutoCloseable {
         }
     }
 
-    /** System properties count like a configuration file, so they say what the command line of a node cannot. */
+    /**
+     * Passes the addresses as system properties, which Muster reads like a configuration file, because a node has no
+     * command-line options for them.
+     */
     private static List<String> addressFlags(Attachment attachment) {
         return List.of(
                 "-Dmuster.host=" + attachment.host(),

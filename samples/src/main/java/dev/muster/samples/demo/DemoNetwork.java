@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between the demo's nodes: one that can be partitioned, where this machine has such, else plain loopback.
- * Pages are not on it, so that they stay reachable. Thread safe.
+ * The network between the demo's nodes. It supports partitions if this machine allows it, and is plain loopback
+ * otherwise. The web pages do not use this network, so they stay reachable during a partition. Thread safe.
  */
 final class DemoNetwork implements AutoCloseable {
     private static final long PROXY_SEED = 1;
@@ -33,17 +33,17 @@ final class DemoNetwork implements AutoCloseable {
         this.unavailableReason = unavailableReason;
     }
 
-    /** Which network is wanted. */
+    /** The values of the {@code --network} option. */
     enum Mode {
-        /** The first of the others that this machine can do. */
+        /** Uses nftables if it is available, and otherwise the proxy. */
         AUTO,
         NFTABLES,
         PROXY,
-        /** Plain loopback. */
+        /** Plain loopback, which cannot be partitioned. */
         NONE
     }
 
-    /** The best network of those wanted; plain loopback where the machine has none. */
+    /** Opens the requested network, or falls back to plain loopback if this machine does not support it. */
     static DemoNetwork open(Mode mode) {
         if (mode == Mode.NONE) {
             return plainLoopback("the demo was started with --network none");
@@ -66,12 +66,11 @@ final class DemoNetwork implements AutoCloseable {
         return plainLoopback(String.join("; and ", reasons));
     }
 
-    /** Plain loopback. */
+    /** Returns a plain loopback network that reports the given reason when a partition is requested. */
     static DemoNetwork plainLoopback(String unavailableReason) {
         return new DemoNetwork(null, unavailableReason);
     }
 
-    /** This one. */
     static DemoNetwork of(FaultyNetwork network) {
         return new DemoNetwork(network, "");
     }
@@ -94,17 +93,20 @@ final class DemoNetwork implements AutoCloseable {
         }
     }
 
-    /** Why nodes cannot be partitioned here, as a clause; empty if they can. */
+    /** Returns the reason why nodes cannot be partitioned on this machine, or empty if they can. */
     Optional<String> unavailableReason() {
         return network == null ? Optional.of(unavailableReason) : Optional.empty();
     }
 
-    /** By what it works, for a person. */
+    /** Returns the name of the partitioning mechanism, for display. */
     String modeName() {
         return network == null ? "nothing" : network.mode().name().toLowerCase(Locale.ROOT);
     }
 
-    /** A place for a node, the same one for a name; empty on plain loopback. A new one is on the side of the many. */
+    /**
+     * Returns the addresses of the named node, which stay the same across restarts, or empty on plain loopback. A node
+     * that is first attached during a partition joins the majority side.
+     */
     synchronized Optional<Attachment> attach(String name) throws IOException {
         if (network == null) {
             return Optional.empty();
@@ -116,22 +118,21 @@ final class DemoNetwork implements AutoCloseable {
         return Optional.of(attachment);
     }
 
-    /** Whether somebody is cut off. */
     synchronized boolean isPartitioned() {
         return !isolated.isEmpty();
     }
 
     /**
-     * Cuts one node off from all the others, both ways.
+     * Cuts one node off from all others, in both directions.
      *
-     * @throws IllegalStateException if that cannot be done here; the message says why. If the machine fails half-way, some
-     *     are cut; {@link #heal} heals them
+     * @throws IllegalStateException if partitions are unavailable or a link cannot be changed; in the latter case some
+     *     links may already be cut, and {@link #heal} restores them
      */
     synchronized void isolate(String name) {
         if (network == null) {
             throw new IllegalStateException("Partitions are unavailable on this machine: " + unavailableReason);
         }
-        // Before it is: if the machine fails half-way, what has been cut is healed.
+        // Record the node first, so that heal() also restores the links of a partition that fails halfway.
         isolated.add(name);
         for (String other : attached) {
             if (!other.equals(name)) {
@@ -141,9 +142,9 @@ final class DemoNetwork implements AutoCloseable {
     }
 
     /**
-     * Lets everything pass again.
+     * Restores all links.
      *
-     * @throws IllegalStateException if the machine fails; the message says why, and what is not healed may be tried again
+     * @throws IllegalStateException if a link cannot be changed; the call can be retried
      */
     synchronized void heal() {
         for (String name : isolated) {

@@ -14,11 +14,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** One node of the demo: a counter entity, a replicated counter, presence, and the page that shows them. */
+/**
+ * One node of the demo. It hosts a counter entity, a replicated counter and presence, and serves the page that shows
+ * them.
+ */
 public final class DemoNode {
-    /** What a node prints once it is up, followed by its addresses and its {@link NodeId}. */
+    /**
+     * Starts the line that a node prints once it is up. Its cluster address, page address and {@link NodeId} follow.
+     */
     static final String READY = "READY";
-    /** What whoever started the node writes when another one's process has ended, followed by that one's {@link NodeId}. */
+    /**
+     * Starts the line that the parent process writes when another node has exited. That node's {@link NodeId} follows.
+     */
     static final String ENDED = "ENDED";
 
     private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
@@ -26,7 +33,7 @@ public final class DemoNode {
     private DemoNode() {}
 
     /**
-     * Runs a node until it is told to end.
+     * Runs a node until it is stopped.
      *
      * @param arguments see {@code ./muster node --help}
      * @throws InterruptedException if the main thread is interrupted while the node runs
@@ -61,7 +68,10 @@ public final class DemoNode {
         node.close();
     }
 
-    /** What the command line does not say is left to the settings, but for the folder: that of the demo, if there is one. */
+    /**
+     * Applies the command-line options. Omitted options fall back to the node's configuration, except that the data
+     * directory defaults to the demo's.
+     */
     private static Node.Builder configureNode(NodeOptions options, Map<String, String> environment) {
         Node.Builder builder = Node.named("demo");
         if (options.port != null) {
@@ -80,8 +90,8 @@ public final class DemoNode {
     }
 
     /**
-     * Takes what the parent writes to standard input. Ends the process soon after that has ended, even if closing the node hangs or it is still
-     * starting.
+     * Handles the lines that the parent process writes to standard input. When the input closes, the process exits
+     * within a few seconds, even if the node is still starting or hangs during shutdown.
      */
     private static void startParentWatcher(AtomicReference<@Nullable Node> runningNode, CountDownLatch stopSignal) {
         Thread watcher = new Thread(
@@ -100,7 +110,10 @@ public final class DemoNode {
         watcher.start();
     }
 
-    /** The parent sees at once that a process has ended, whatever proxy stands before the node. */
+    /**
+     * Marks the member that the line names as exited. The parent sees an exit immediately, even when a proxy hides it
+     * from other nodes.
+     */
     private static void onParentLine(String line, @Nullable Node node) {
         if (node != null) {
             node.membership().members().stream()

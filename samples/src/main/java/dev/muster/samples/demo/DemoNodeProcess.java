@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** One node in a process of its own. The process ends when this one does, however that happens. Thread safe. */
+/**
+ * A demo node that runs in a child JVM. The child exits when this process does, even if this process is killed. Thread
+ * safe.
+ */
 final class DemoNodeProcess {
     private final Path logFile;
     private final CompletableFuture<StartupInfo> startupInfo = new CompletableFuture<>();
@@ -21,21 +24,21 @@ final class DemoNodeProcess {
     private volatile boolean wasStopRequested;
 
     /**
-     * Where a node was reached when it came up.
+     * The addresses that a node reported when it came up.
      *
-     * @param cluster for members, as {@code host:port}
-     * @param page for people
-     * @param id the node as others know it, which tells this run from others at that address
-     * @param startupDuration from the start of the process until the node was up
+     * @param cluster its cluster address, as {@code host:port}
+     * @param page the address of its web page
+     * @param id its node id, which distinguishes this run from others at the same address
+     * @param startupDuration the time from the start of the process until the node was up
      */
     record StartupInfo(String cluster, URI page, String id, Duration startupDuration) {}
 
     /**
-     * Starts a process; does not wait for the node.
+     * Starts the process without waiting for the node to come up.
      *
-     * @param flags of its JVM, beside the usual ones
-     * @param arguments what {@link DemoNode} is told, beside the name
-     * @param logDirectory where its log goes, behind what an earlier process of that name has written
+     * @param flags additional JVM flags
+     * @param arguments the arguments for {@link DemoNode}, in addition to the name
+     * @param logDirectory the directory of the log file; a restarted node appends to its previous log
      */
     DemoNodeProcess(String name, List<String> flags, List<String> arguments, Path logDirectory) throws IOException {
         logFile = Files.createDirectories(logDirectory).resolve(name + ".log");
@@ -63,12 +66,14 @@ final class DemoNodeProcess {
         return jvm.process().isAlive();
     }
 
-    /** Whether the process has ended, and nobody had told it to. */
+    /** Returns whether the process has exited without being stopped or killed by the demo. */
     boolean hasExitedOnItsOwn() {
         return !isAlive() && !wasStopRequested;
     }
 
-    /** Runs {@code action}, in some thread, when the process has ended without being told to. */
+    /**
+     * Runs {@code action} on an unspecified thread if the process exits without being stopped or killed by the demo.
+     */
     void onUnrequestedExit(Runnable action) {
         jvm.onExit(() -> {
             if (!wasStopRequested) {
@@ -77,17 +82,17 @@ final class DemoNodeProcess {
         });
     }
 
-    /** Runs {@code action}, in some thread, when the process has ended, however that happened. */
+    /** Runs {@code action} on an unspecified thread when the process exits for any reason. */
     void onExit(Runnable action) {
         jvm.onExit(action);
     }
 
-    /** Tells the node that the process of another one has ended. */
+    /** Notifies this node that the process of another node has exited. */
     void notifyPeerExited(StartupInfo peer) {
         try {
             jvm.sendLine(DemoNode.ENDED + " " + peer.id());
         } catch (IOException e) {
-            // It is gone, too.
+            // This process has exited too, so it does not need the notification.
         }
     }
 
@@ -95,24 +100,24 @@ final class DemoNodeProcess {
         return logFile;
     }
 
-    /** The addresses, once the node is up; fails with a sentence if it does not come up. */
+    /** Returns a future that completes when the node is up, or fails if the process exits first. */
     CompletableFuture<StartupInfo> startupFuture() {
         return startupInfo;
     }
 
-    /** Ends the process as {@code kill -9} does, and waits until it is gone. */
+    /** Kills the process, like {@code kill -9}, and waits until it has exited. */
     void kill() {
         wasStopRequested = true;
         jvm.kill();
     }
 
-    /** Asks the process to leave and end; see {@link #awaitExitOrKill}. */
+    /** Asks the node to leave the cluster and exit, without waiting; see {@link #awaitExitOrKill}. */
     void requestStop() {
         wasStopRequested = true;
         jvm.requestStop();
     }
 
-    /** Waits for the process to end, and ends it by force if it takes too long. */
+    /** Waits for the process to exit, and kills it after the timeout. */
     void awaitExitOrKill(Duration timeout) {
         jvm.awaitExitOrKill(timeout);
     }

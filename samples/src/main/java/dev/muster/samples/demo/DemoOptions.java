@@ -3,16 +3,16 @@ package dev.muster.samples.demo;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command line of the demo. */
+/** The command-line options of {@code ./muster demo}. */
 @Command(
         name = "muster demo",
         customSynopsis = "[--script] [--fresh] [--network auto|nftables|proxy|none] [--store sqlite|cassandra]")
 final class DemoOptions {
-    /** Whether the {@link ScriptedCheck} presses the keys, and no person. */
+    /** Whether to run the {@link ScriptedCheck} instead of reading keys. */
     @Option(names = "--script")
     boolean isScript;
 
-    /** Whether the counts of the last demo go. */
+    /** Whether to delete the data of earlier runs, so that the counters start at zero. */
     @Option(names = "--fresh")
     boolean isFresh;
 

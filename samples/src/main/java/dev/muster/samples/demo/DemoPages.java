@@ -21,15 +21,21 @@ import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 
-/** The page of one node and the paths it lives from. */
+/** The web page of one node and the HTTP API behind it. */
 final class DemoPages implements AutoCloseable {
-    /** The presence topic by which nodes tell each other their names and pages; a dead node drops out by itself. */
+    /**
+     * The presence topic in which each node publishes its name and page address. A dead node's entry is removed
+     * automatically.
+     */
     static final String NODES = "nodes";
 
     static final String ROOM = "room";
     static final String CLICKS = "clicks";
 
-    /** A visit that is lost with its owner has no answer after this time; one that waits for a new owner may have. */
+    /**
+     * A request that is lost with its owner times out after this long, while one that waits for a new owner can still
+     * succeed.
+     */
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(3);
 
     private static final int MAX_TIMELINE_EVENTS = 40;
@@ -62,7 +68,7 @@ final class DemoPages implements AutoCloseable {
         routes.events("/api/events", () -> DemoState.toJson(currentState()), this::joinRoom);
     }
 
-    /** Tells the other nodes how this one is called and where its page is. */
+    /** Publishes this node's name, page address and process id to the other nodes. */
     void announce() {
         var unused = nodes.join(
                 name,
@@ -101,7 +107,7 @@ final class DemoPages implements AutoCloseable {
     }
 
     private AutoCloseable joinRoom(WebRequest request) {
-        // The tab says the same wherever it connects, so it is known again when its node has died.
+        // A tab sends the same id to every node, so it keeps its identity when it reconnects after its node has died.
         String tab = request.query("tab")
                 .filter(id -> id.matches("[0-9a-f]{32}"))
                 .orElseGet(() -> UUID.randomUUID().toString());
@@ -129,7 +135,10 @@ final class DemoPages implements AutoCloseable {
                 .toList();
     }
 
-    /** A tab whose node has died is at another before that one is removed; it is shown once, where it can be reached. */
+    /**
+     * Lists each open tab once. A tab whose node has died reconnects before that node is removed, so the entry on the
+     * reachable node wins.
+     */
     private List<DemoState.Tab> openTabs() {
         Set<NodeId> reachable = node.membership().members().stream()
                 .filter(Member::isReachable)

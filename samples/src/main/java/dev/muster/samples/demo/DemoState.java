@@ -10,14 +10,15 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * What the page shows: the cluster and its counters as one node sees them.
+ * The cluster and its counters as one node sees them. The page receives this record as JSON, so the component names are
+ * part of its API.
  *
  * @param node the name of the node whose view this is
  * @param visits the entity counter
- * @param clicks the replicated counter
- * @param members the members, this node included
- * @param present the tabs that are open on any node
- * @param timeline what happened last on this node, oldest first
+ * @param clicks the value of the replicated counter
+ * @param members the cluster members, including this node
+ * @param present the browser tabs that are open on any node
+ * @param timeline the most recent events on this node, oldest first
  */
 record DemoState(
         String node,
@@ -29,55 +30,54 @@ record DemoState(
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
     /**
-     * The entity counter.
+     * The state of the entity counter.
      *
-     * @param total the count, as last heard of
-     * @param owner the name of the node it lives on; empty while it is moving
-     * @param answering whether it answered when last asked
+     * @param total the most recent total that this node has received
+     * @param owner the name of the node that owns the counter, or empty while it is moving
+     * @param answering whether the counter has replied recently
      */
     record Visits(long total, String owner, boolean answering) {}
 
     /**
-     * One member.
+     * One cluster member.
      *
      * @param name its name, or its address while the name is unknown
-     * @param address where members reach it
-     * @param status its status, in lower case
+     * @param address its cluster address
+     * @param status its membership status, in lower case
      * @param reachable whether this node can reach it
-     * @param web where its page is; empty while that is unknown
-     * @param pid its process; 0 while that is unknown
+     * @param web the address of its page, or empty while unknown
+     * @param pid its process id, or 0 while unknown
      */
     record MemberView(String name, String address, String status, boolean reachable, String web, long pid) {}
 
     /**
-     * One tab.
+     * One open browser tab.
      *
-     * @param tab its identity, whichever node serves it
-     * @param name how it is called
-     * @param color its color
+     * @param tab the id of the tab, which is the same on every node
+     * @param name its display name
+     * @param color its display color
      * @param node the name of the node that serves it
      */
     record Tab(String tab, String name, String colour, String node) {}
 
     /**
-     * One event of the timeline.
+     * One event on the node's timeline.
      *
-     * @param sequence its place on the node's timeline
-     * @param at when, as ISO 8601
-     * @param kind what kind of event
-     * @param text one line
+     * @param sequence its position on the timeline
+     * @param at the time of the event, in ISO 8601 format
+     * @param kind the event type
+     * @param text a one-line description
      */
     record TimelineEvent(long sequence, String at, String kind, String text) {}
 
-    /** What a node answers to a click, or when asked for one counter. */
+    /** The response to a click or to a request for one counter. */
     record Total(long total) {}
 
-    /** The member of that name, if there is one. */
     Optional<MemberView> member(String name) {
         return members.stream().filter(member -> member.name().equals(name)).findFirst();
     }
 
-    /** The names of the members that are up and that this node reaches, itself included. */
+    /** Returns the names of the members that are up and reachable from this node, including itself. */
     SortedSet<String> reachableNames() {
         return members.stream()
                 .filter(member -> member.reachable() && member.status().equals("up"))
@@ -85,7 +85,7 @@ record DemoState(
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** A state or a total as JSON, in one line. */
+    /** Serializes a record as single-line JSON. */
     static String toJson(Record value) {
         try {
             return MAPPER.writeValueAsString(value);
@@ -95,9 +95,9 @@ record DemoState(
     }
 
     /**
-     * Reads what {@link #toJson} wrote.
+     * Parses the output of {@link #toJson}.
      *
-     * @throws UncheckedIOException if the text is something else
+     * @throws UncheckedIOException if the text is not valid JSON for the type
      */
     static <T> T fromJson(String json, Class<T> type) {
         try {

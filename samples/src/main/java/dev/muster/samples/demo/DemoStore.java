@@ -7,28 +7,28 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Where the nodes of a demo keep what entities store. Closing it ends what was started for it. */
+/** The store in which the demo's nodes persist their entities. Closing it stops any server that was started for it. */
 interface DemoStore extends AutoCloseable {
-    /** A file that all nodes share. */
+    /** The default store: a SQLite file that all nodes share. */
     DemoStore FILE = List::of;
 
-    /** What the JVM of each node is told. */
+    /** Returns the JVM flags that make a node use this store. */
     List<String> jvmFlags();
 
     @Override
     default void close() {}
 
-    /** Kinds of stores. */
+    /** The values of the {@code --store} option. */
     enum Type {
         SQLITE,
         CASSANDRA
     }
 
     /**
-     * Opens a store, which takes some seconds for Cassandra.
+     * Opens a store. Starting Cassandra takes several seconds.
      *
-     * @param directory where it may keep data
-     * @throws IllegalStateException if it does not start; the message says why
+     * @param directory the directory in which the store may keep its data
+     * @throws IllegalStateException if the store does not start
      */
     static DemoStore open(Type type, Path directory) throws IOException {
         return switch (type) {
@@ -37,7 +37,7 @@ interface DemoStore extends AutoCloseable {
         };
     }
 
-    /** A Cassandra of the demo's own, on a free port. */
+    /** A private Cassandra server that runs in a child JVM on a free port. */
     record CassandraProcess(ChildJvm jvm, String address, String datacenter) implements DemoStore {
         private static CassandraProcess start(Path dataDirectory) throws IOException {
             String classPath = System.getProperty("muster.demo.cassandra", "");
@@ -71,7 +71,7 @@ interface DemoStore extends AutoCloseable {
                     "-Ddatastax-java-driver.basic.load-balancing-policy.local-datacenter=" + datacenter);
         }
 
-        /** Its process ends when nobody speaks to it any more. */
+        /** Closes the server's standard input, which makes it exit. */
         @Override
         public void close() {
             jvm.requestStop();

@@ -11,7 +11,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 
-/** Says whether this machine can build and run Muster. It needs nothing but the JDK, so it runs from its source. */
+/**
+ * Checks whether this machine can build and run Muster, for {@code ./muster doctor}. It depends only on the JDK, so it
+ * can run from its source file before anything is built.
+ */
 public final class Doctor {
     private static final PrintStream OUT = System.out;
     private static final long REQUIRED_FREE_BYTES = 1L << 30;
@@ -21,9 +24,9 @@ public final class Doctor {
     private Doctor() {}
 
     /**
-     * Checks the machine; exit code 0 if all is well, else 1.
+     * Runs all checks and exits with 0 if they pass, or 1 otherwise.
      *
-     * @param arguments the folder of the checkout
+     * @param arguments the root directory of the checkout; defaults to the working directory
      */
     public static void main(String[] arguments) {
         Path root = Path.of(arguments.length == 0 ? "." : arguments[0]).toAbsolutePath();

@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Which counts are right after a node was killed: the rules of the demo.
+ * The range of values that a counter may have after a node has failed.
  *
- * <p>An acknowledged visit is in the journal and may never be lost, whoever acknowledged it. A click on the replicated
- * counter is acknowledged by one node alone, so what the killed node had not yet told the others may be lost with it.
- * A click without an answer may count or not, and a click counts once.
+ * <p>An acknowledged visit is in the journal and must never be lost, whichever node acknowledged it. A click on the
+ * replicated counter is acknowledged by one node alone, so the clicks that a failed node had not yet replicated may be
+ * lost. An unacknowledged request may or may not have been counted, and no request counts twice.
  *
- * @param min the least right count
- * @param max the greatest right count
+ * @param min the lowest correct value
+ * @param max the highest correct value
  */
 record ExpectedRange(long min, long max) {
     ExpectedRange {
@@ -21,10 +21,10 @@ record ExpectedRange(long min, long max) {
     }
 
     /**
-     * The entity counter.
+     * Returns the range for the entity counter.
      *
-     * @param initialCount the count before the first click
-     * @param senders everyone who clicked, the killed node's clients included
+     * @param initialCount the value before the first visit
+     * @param senders the results of all clients, including those of the failed node
      */
     static ExpectedRange forVisits(long initialCount, List<ClickCounts> senders) {
         ClickCounts total = ClickCounts.sum(senders);
@@ -33,11 +33,11 @@ record ExpectedRange(long min, long max) {
     }
 
     /**
-     * The replicated counter.
+     * Returns the range for the replicated counter.
      *
-     * @param initialCount the count before the first click
-     * @param safe clicks sent to nodes that still live, and those that the others had seen before the kill
-     * @param atRisk the other clicks sent to the killed node
+     * @param initialCount the value before the first click
+     * @param safe the clicks sent to surviving nodes, and those that were replicated before the failure
+     * @param atRisk the remaining clicks sent to the failed node, which may be lost
      */
     static ExpectedRange forClicks(long initialCount, List<ClickCounts> safe, ClickCounts atRisk) {
         ClickCounts safeTotal = ClickCounts.sum(safe);
@@ -45,7 +45,7 @@ record ExpectedRange(long min, long max) {
         return new ExpectedRange(min, min + safeTotal.inDoubt() + atRisk.acknowledged() + atRisk.inDoubt());
     }
 
-    /** What is wrong with {@code count}, or nothing. */
+    /** Describes how {@code count} falls outside the range, or returns empty if it is within it. */
     Optional<String> findViolation(long count) {
         if (count < min) {
             return Optional.of((min - count) + " lost: counted " + count + " but expected at least " + min);

@@ -4,10 +4,10 @@ import dev.muster.runtime.web.WebRequest;
 import java.util.Map;
 
 /**
- * One tab of a browser, as it introduces itself.
+ * The display name and color that a browser tab sends when it connects.
  *
- * @param name how it is called, 1 to {@value #MAX_NAME_LENGTH} characters without control characters
- * @param color its color, as {@code #rrggbb}
+ * @param name 1 to {@value #MAX_NAME_LENGTH} characters, without control characters
+ * @param color the color, as {@code #rrggbb}
  */
 record Guest(String name, String colour) {
     static final int MAX_NAME_LENGTH = 24;
@@ -15,7 +15,10 @@ record Guest(String name, String colour) {
     private static final String DEFAULT_NAME = "Guest";
     private static final String DEFAULT_COLOR = "#7a7f8c";
 
-    /** The guest behind a request; a name or color that is missing or odd is replaced, as a page must not fail for it. */
+    /**
+     * Reads the guest from the query parameters. Missing or invalid values are replaced, so that they never break the
+     * page.
+     */
     static Guest fromRequest(WebRequest request) {
         String name = request.query("name").orElse(DEFAULT_NAME).strip().replaceAll("\\p{C}", "");
         int[] characters = name.codePoints().limit(MAX_NAME_LENGTH).toArray();

@@ -13,7 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Speaks to the page of one node as a browser would. Thread safe. */
+/** An HTTP client for the page of one node. It sends the same requests as a browser. Thread safe. */
 final class NodeClient {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(12);
 
@@ -25,16 +25,16 @@ final class NodeClient {
         this.page = page;
     }
 
-    /** How a click was answered. */
+    /** The outcome of one click request. */
     enum ClickResult {
         ACKNOWLEDGED,
-        /** Sent, but not acknowledged: it may count or not. */
+        /** The request was sent but not acknowledged, so it may or may not have been counted. */
         IN_DOUBT,
-        /** There was nobody to send it to. */
+        /** The connection was refused, so the request was never sent. */
         NOT_SENT
     }
 
-    /** Clicks on the counter of that name, {@code visits} or {@code clicks}. */
+    /** Increments the named counter, which is {@code visits} or {@code clicks}. */
     ClickResult click(String counter) throws InterruptedException {
         HttpRequest request = newRequest("/api/" + counter)
                 .POST(HttpRequest.BodyPublishers.noBody())
@@ -49,21 +49,21 @@ final class NodeClient {
         }
     }
 
-    /** The entity counter, asked through this node. */
+    /** Reads the entity counter through this node, or returns empty if the request fails. */
     Optional<Long> fetchVisits() throws InterruptedException {
         return get("/api/visits")
                 .map(json -> DemoState.fromJson(json, DemoState.Total.class).total());
     }
 
-    /** What the node's page shows. */
+    /** Returns the state that the node's page shows, or empty if the request fails. */
     Optional<DemoState> fetchState() throws InterruptedException {
         return get("/api/state").map(json -> DemoState.fromJson(json, DemoState.class));
     }
 
     /**
-     * Opens the event stream as a tab does, which makes the tab present until the stream is closed.
+     * Opens the event stream like a browser tab. The tab is listed as present until the stream is closed.
      *
-     * @throws IOException if the node does not answer
+     * @throws IOException if the node does not respond
      */
     InputStream openTab(String name) throws IOException, InterruptedException {
         String query = "?colour=%234f46e5&name=" + URLEncoder.encode(name, StandardCharsets.UTF_8);

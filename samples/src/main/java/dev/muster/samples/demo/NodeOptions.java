@@ -7,17 +7,20 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command line of one node. What it does not say is null, and comes from the settings of any node, such as {@code MUSTER_PORT}. */
+/**
+ * The command-line options of {@code ./muster node}. An omitted option is null and falls back to the usual node
+ * settings, such as {@code MUSTER_PORT}.
+ */
 @Command(
         name = "muster node",
         customSynopsis = "[--name NAME] [--port PORT] [--seeds HOST:PORT,...] [--web PORT] [--data FOLDER]")
 final class NodeOptions {
-    /** The folder of the journal, shared by all nodes of this machine. */
+    /** The directory of the journal, which all nodes on this machine share. */
     @Option(names = "--data")
     @Nullable
     Path data;
 
-    /** Whether the process also ends when whoever started it is gone: standard input ends then. */
+    /** Whether the process exits with its parent, which it detects by the end of standard input. */
     @Option(names = "--with-parent")
     boolean endsWithParent;
 
@@ -31,7 +34,7 @@ final class NodeOptions {
 
     private @Nullable Integer web;
 
-    /** What the page calls the node. */
+    /** Sets the name under which the page shows this node. */
     @Option(names = "--name")
     void setName(String value) {
         if (!value.matches("[A-Za-z0-9._-]{1,32}")) {
@@ -41,13 +44,15 @@ final class NodeOptions {
         name = value;
     }
 
-    /** The port for members; 0 takes a free one. */
+    /** Sets the cluster port; 0 picks a free port. */
     @Option(names = "--port")
     void setPort(String value) {
         port = parsePort("--port", value);
     }
 
-    /** Members to join through, as {@code host:port}; none forms a new cluster. */
+    /**
+     * Sets the members to join through, as comma-separated {@code host:port} pairs. An empty value forms a new cluster.
+     */
     @Option(names = "--seeds")
     void setSeeds(String value) {
         seeds = value.isEmpty() ? List.of() : List.of(value.split(",", -1));
@@ -58,7 +63,10 @@ final class NodeOptions {
         web = parsePort("--web", value);
     }
 
-    /** The port of the page: that of the command line, or else of {@code MUSTER_WEB_PORT}, or else a free one, as for 0. */
+    /**
+     * Returns the port of the page from {@code --web}, or else from {@code MUSTER_WEB_PORT}. The default is 0, which
+     * picks a free port.
+     */
     int webPort(Map<String, String> environment) {
         String fromEnvironment = environment.getOrDefault("MUSTER_WEB_PORT", "");
         return web != null

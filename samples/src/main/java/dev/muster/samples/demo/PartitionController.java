@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** What the keys {@code p} and {@code h} do, and {@link ScriptedCheck} without them, and what a person is told of it. */
+/**
+ * Partitions and heals the demo's network and prints the progress. It backs the keys {@code p} and {@code h} and the
+ * {@link ScriptedCheck}.
+ */
 final class PartitionController {
     private static final long HEAL_TIMEOUT_SECONDS = 40;
     private static final long POLL_MILLIS = 200;
@@ -20,7 +23,7 @@ final class PartitionController {
         this.out = out;
     }
 
-    /** Cuts the owner of visits off from all other nodes, or says why not. */
+    /** Cuts the owner of the visits counter off from all other nodes, or prints why that is not possible. */
     void isolateVisitsOwner() throws InterruptedException {
         if (!checkAvailable()) {
             return;
@@ -42,14 +45,14 @@ final class PartitionController {
         out.println("  the minority side shuts itself down within about 10 s; press h to heal");
     }
 
-    /** Whether nodes can be cut off here; says why if not. */
+    /** Returns whether partitions are available on this machine, and prints the reason if they are not. */
     boolean checkAvailable() {
         Optional<String> unavailableReason = cluster.network().unavailableReason();
         unavailableReason.ifPresent(reason -> out.println("  partitions are unavailable on this machine: " + reason));
         return unavailableReason.isEmpty();
     }
 
-    /** Cuts the owner of visits off from all other nodes. */
+    /** Cuts the given owner of the visits counter off from all other nodes. */
     void isolate(DemoNodeProcess owner) {
         List<DemoNodeProcess> all = cluster.liveNodes();
         cluster.network().isolate(owner.name());
@@ -60,14 +63,14 @@ final class PartitionController {
                 cluster.network().modeName());
     }
 
-    /** Starts again who has ended by itself. */
+    /** Restarts the nodes that shut themselves down, and prints their addresses. */
     List<DemoNodeProcess> restartExitedNodes() throws IOException, InterruptedException {
         List<DemoNodeProcess> restarted = cluster.restartExitedNodes();
         restarted.forEach(node -> out.println("  " + ScriptedCheck.describe(node)));
         return restarted;
     }
 
-    /** Says so when the node ends without having been told to. */
+    /** Prints a message if the node later exits without being stopped by the demo. */
     void reportUnrequestedExit(DemoNodeProcess node) {
         node.onUnrequestedExit(() -> out.println(
                 cluster.network().isPartitioned()
@@ -78,7 +81,10 @@ final class PartitionController {
                                 + "); press h to restart it"));
     }
 
-    /** Lets everything pass again, and starts again who has ended by itself, until all are members. */
+    /**
+     * Restores the network, then restarts nodes that shut themselves down until all nodes are members or the timeout
+     * expires.
+     */
     void heal() throws IOException, InterruptedException {
         boolean wasPartitioned = cluster.network().isPartitioned();
         cluster.network().heal();

@@ -15,9 +15,12 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The demo without a person: clicks on every node, kills the owner of the entity counter, goes on clicking, starts a
- * replacement; then cuts the owner off from the others, heals, starts it again; and counts. Each step has a limit, all of
- * them together {@link #TOTAL_TIMEOUT}.
+ * The non-interactive demo, {@code ./muster demo --script}.
+ *
+ * <p>While it clicks on every node, it kills the owner of the visits counter and starts a replacement. It then isolates
+ * the new owner, heals the network and restarts that node. Finally it checks that no acknowledged visit was lost, that
+ * all nodes agree on a number of clicks within the {@link ExpectedRange}, and that presence shows no ended session.
+ * Each step has its own timeout, and the whole check must finish within {@link #TOTAL_TIMEOUT}.
  */
 final class ScriptedCheck {
     static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(150);
@@ -30,7 +33,7 @@ final class ScriptedCheck {
     private final PartitionController partitions;
     private final List<Closeable> tabs = new ArrayList<>();
     private final List<ClickRound> rounds = new ArrayList<>();
-    /** The node that ended during a round, and with it clicks that it had not told others. */
+    /** The node that failed during each round. Clicks that it had not yet replicated may be lost. */
     private final Map<ClickRound, DemoNodeProcess> failedNodes = new LinkedHashMap<>();
 
     ScriptedCheck(DemoCluster cluster, PrintStream out) {
@@ -40,10 +43,10 @@ final class ScriptedCheck {
     }
 
     /**
-     * Runs against a cluster that is up.
+     * Runs the check against a cluster that is up.
      *
-     * @return what was found wrong; empty if all is well
-     * @throws IllegalStateException if a step does not end in time; the message says which
+     * @return the descriptions of the failed checks; empty if all passed
+     * @throws IllegalStateException if a step times out
      */
     List<String> run() throws Exception {
         try {
@@ -186,7 +189,10 @@ final class ScriptedCheck {
         await("every node shows every tab", 10, () -> checkOnlyLiveNodesShown(liveNodes));
     }
 
-    /** Whether each node shows exactly the living nodes as members, and exactly their tabs as present. */
+    /**
+     * Returns a value if every node shows exactly the live nodes as members and exactly their tabs as present, and
+     * empty otherwise.
+     */
     private Optional<Boolean> checkOnlyLiveNodesShown(List<DemoNodeProcess> liveNodes) throws InterruptedException {
         SortedSet<String> names = new TreeSet<>();
         SortedSet<String> expectedTabs = new TreeSet<>();
@@ -220,6 +226,7 @@ final class ScriptedCheck {
         return agreedClickCount(nodes).filter(shown -> shown == clicks).map(shown -> true);
     }
 
+    /** Returns the number of clicks if all nodes show the same number, and empty otherwise. */
     private Optional<Long> agreedClickCount(List<DemoNodeProcess> nodes) throws InterruptedException {
         SortedSet<Long> shown = new TreeSet<>();
         for (DemoNodeProcess node : nodes) {
@@ -232,6 +239,10 @@ final class ScriptedCheck {
         return shown.size() == 1 ? Optional.of(shown.first()) : Optional.empty();
     }
 
+    /**
+     * Returns a value once the visits counter has a new owner and every survivor has acknowledged a visit since the
+     * failure.
+     */
     private Optional<Boolean> checkFailoverComplete(
             DemoNodeProcess killed, List<DemoNodeProcess> survivors, ClickRound failoverRound, long killedNanos)
             throws InterruptedException {

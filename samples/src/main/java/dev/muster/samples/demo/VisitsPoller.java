@@ -12,13 +12,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the entity counter now and then what it counts and where it lives, so that a page need not wait for it. */
+/**
+ * Periodically polls the total and the owner of the visits counter, so that the page can show them without waiting for
+ * the entity.
+ */
 final class VisitsPoller implements AutoCloseable {
     static final String ENTITY_ID = "visits";
 
     private static final long PERIOD_MILLIS = 250;
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(2);
-    /** Without an answer for this long, the counter counts as moving. */
+    /** After this long without a reply, the page shows the counter as moving. */
     private static final long UNRESPONSIVE_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
 
     private final Node node;
@@ -40,14 +43,14 @@ final class VisitsPoller implements AutoCloseable {
         this.nodeNames = nodeNames;
     }
 
-    /** Begins to watch; {@code nodeNames} says how a node is called. */
+    /** Starts polling. {@code nodeNames} maps a node to its display name. */
     static VisitsPoller start(Node node, Function<NodeId, String> nodeNames) {
         VisitsPoller poller = new VisitsPoller(node, nodeNames);
         var unused = poller.scheduler.scheduleWithFixedDelay(poller::poll, 0, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
         return poller;
     }
 
-    /** A total that was just answered: it is newer than what was asked for, as the counter only grows. */
+    /** Records a total from a reply. The demo only increments the counter, so the highest total is the newest. */
     synchronized void recordTotal(long reportedTotal) {
         total = Math.max(total, reportedTotal);
         hasReplied = true;
@@ -65,7 +68,10 @@ final class VisitsPoller implements AutoCloseable {
         scheduler.shutdownNow();
     }
 
-    /** Asks every time, whether or not the last question has been answered: one that got lost must not hold up the next. */
+    /**
+     * Sends new requests even if the previous ones are still pending, so that a lost request does not delay the next
+     * poll.
+     */
     private void poll() {
         var unusedTotal = counter.ask(new Counter.Get(), ASK_TIMEOUT).thenAccept(this::recordTotal);
         var unusedOwner = node.where(Counter.class, ENTITY_ID).thenAccept(this::recordOwner);

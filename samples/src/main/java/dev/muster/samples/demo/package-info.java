@@ -1,4 +1,7 @@
-/** The live demo: three node processes, one page served by each of them, and a script that kills one and counts. */
+/**
+ * The live demo: three node processes that each serve a web page, and a scripted check that kills a node and verifies
+ * the counters.
+ */
 @NullMarked
 package dev.muster.samples.demo;
 

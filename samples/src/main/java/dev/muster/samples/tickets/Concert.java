@@ -8,33 +8,36 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** The seats of one concert. Its state says which order has which seat. */
+/**
+ * The seats of one concert, as an event-sourced entity. Its state maps each taken seat to the id of the order that
+ * holds or bought it.
+ */
 public final class Concert extends EventSourcedEntity<Concert, Map<String, String>, Concert.Event> {
-    /** Keeps seats for an order. */
+    /** Reserves seats for an order. The request is rejected if any of the seats is already taken. */
     public record Hold(String order, SortedSet<String> seats) implements Request<Concert, Void> {}
 
-    /** Gives back what an order has. */
+    /** Releases all seats of an order. */
     public record Free(String order) implements Request<Concert, Void> {}
 
-    /** Makes what an order has a customer's. */
+    /** Sells the seats that an order holds to a customer. */
     public record Sell(String order, String customer) implements Request<Concert, Void> {}
 
-    /** Asks which seats are taken. */
+    /** Requests the taken seats, as a map from seat to order id. */
     public record Taken() implements Request<Concert, Map<String, String>> {}
 
-    /** What happens to seats. */
+    /** The events that a concert stores. */
     public sealed interface Event permits Held, Freed, Sold {}
 
-    /** They wait for the customer. */
+    /** Seats were reserved for an order. */
     public record Held(String order, SortedSet<String> seats) implements Event {}
 
-    /** Others may have them. */
+    /** The seats of an order became available again. */
     public record Freed(String order) implements Event {}
 
-    /** They are paid. */
+    /** The seats of an order were sold. {@link TicketShop} consumes this event to deliver the tickets. */
     public record Sold(String order, String customer, SortedSet<String> seats) implements Event {}
 
-    /** One in which all seats are free. */
+    /** Creates a concert with all seats available and registers its request handlers. */
     public Concert() {
         super(new TreeMap<>());
         on(

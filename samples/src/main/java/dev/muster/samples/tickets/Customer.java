@@ -5,24 +5,24 @@ import dev.muster.sharding.Request;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A customer's money and tickets. */
+/** The balance and tickets of one customer. As a durable entity, it stores its latest state instead of events. */
 public final class Customer extends DurableEntity<Customer, Customer.Account> {
-    /** What a customer has. */
+    /** The stored state: the balance in cents and the purchased tickets. */
     public record Account(long cents, List<String> tickets) {}
 
-    /** Puts money in. */
+    /** Adds money to the balance. */
     public record Deposit(long cents) implements Request<Customer, Account> {}
 
-    /** Takes money. */
+    /** Deducts money from the balance. The request is rejected if the balance is too low. */
     public record Pay(long cents) implements Request<Customer, Account> {}
 
-    /** Adds a line to the list. */
+    /** Adds a ticket to the account. */
     public record AddTicket(String ticket) implements Request<Customer, Account> {}
 
-    /** Asks for all. */
+    /** Requests the current account. */
     public record Show() implements Request<Customer, Account> {}
 
-    /** One who has nothing. */
+    /** Creates a customer with an empty account and registers its request handlers. */
     public Customer() {
         super(new Account(0, List.of()));
         on(

@@ -5,17 +5,23 @@ import dev.muster.sharding.Workflow;
 import java.time.Duration;
 import java.util.SortedSet;
 
-/** Holds seats until the customer checks out, for ten minutes at most; then takes the money and sells them. All of it, or nothing. */
+/**
+ * An order, implemented as a saga. It holds the seats, waits up to ten minutes for the customer to check out, charges
+ * the customer and sells the seats.
+ *
+ * <p>If a step is rejected or the wait times out, Muster runs the {@code undo} compensations of the completed steps in
+ * reverse order.
+ */
 public final class Order extends Workflow<Order, Order.Plan> {
     private static final Duration HOLD_TIMEOUT = Duration.ofMinutes(10);
 
-    /** What a customer wants. */
+    /** The input of an order: the customer, the concert, the seats and the total price in cents. */
     public record Plan(String customer, String concert, SortedSet<String> seats, long cents) {}
 
-    /** The customer wants to pay now. */
+    /** The signal that the customer is ready to pay. */
     public record CheckOut() implements Request<Order, Void> {}
 
-    /** One that has not begun. */
+    /** Declares the steps of the saga and their compensations. */
     public Order() {
         step("hold", plan -> ask(Concert.class, plan.concert(), new Concert.Hold(id(), plan.seats())))
                 .undo(plan -> ask(Concert.class, plan.concert(), new Concert.Free(id())));

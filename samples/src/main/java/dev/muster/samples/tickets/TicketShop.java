@@ -12,13 +12,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeSet;
 
-/** A node of the shop with a small HTTP interface: {@code ./muster tickets}. */
+/** Runs the ticket shop on one node with a small HTTP API. Start it with {@code ./muster tickets}. */
 public final class TicketShop {
     private static final long PRICE_CENTS = 2500;
 
     private TicketShop() {}
 
-    /** A node that has all of the shop, to be started. */
+    /**
+     * Returns a node builder with the shop's entities and the consumer that adds each sold seat to the customer's
+     * tickets.
+     */
     public static Node.Builder nodeBuilder() {
         return Node.named("tickets")
                 .entity(Concert.class, Concert::new)
@@ -35,7 +38,7 @@ public final class TicketShop {
                 });
     }
 
-    /** Serves the shop until the process ends. */
+    /** Serves the shop until the process exits. The optional argument is the HTTP port, 8090 by default. */
     public static void main(String[] arguments) {
         int port = arguments.length == 0 ? 8090 : Integer.parseInt(arguments[0]);
         Path data = Path.of(System.getProperty("muster.demo.folder", "data")).resolve("tickets");
@@ -80,7 +83,10 @@ public final class TicketShop {
         });
     }
 
-    /** What an entity refuses is the customer's to know. */
+    /**
+     * Sends the request to the entity and returns its reply as text. A rejection becomes HTTP 409 with the entity's
+     * reason.
+     */
     private static <E extends Entity<E>> WebResponse askAndRespond(EntityRef<E> entity, Request<E, ?> request) {
         try {
             return WebResponse.text(entity.await(request) + "\n");

@@ -1,4 +1,7 @@
-/** A ticket shop: seats that are held for ten minutes, orders that span seats and money, and a list of tickets for each customer. */
+/**
+ * A ticket shop that shows entities, a saga and an event consumer working together. An order holds seats for ten
+ * minutes, charges the customer and sells the seats, and a consumer then delivers the tickets.
+ */
 @NullMarked
 package dev.muster.samples.tickets;
 

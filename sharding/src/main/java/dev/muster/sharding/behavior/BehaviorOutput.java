@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What a behavior wants done by its host. */
+/** An action that an {@link EntityBehavior} asks its host to perform. */
 public sealed interface BehaviorOutput {
     /** Calls the handler's method for this kind of output. */
     void dispatchTo(Handler handler);
 
-    /** Answer the present request with a value, or with none. */
+    /** Replies to the current request with a value, which may be null. */
     record Reply(@Nullable Object value) implements BehaviorOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -18,7 +18,7 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** Answer the present request with the entity's refusal. */
+    /** Rejects the current request with the reason that the handler gave. */
     record Reject(String reason) implements BehaviorOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -26,7 +26,7 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** Answer the present request later, when the entity empties this. */
+    /** Adds the current request to a queue, from which the entity replies to it later. */
     record DeferReply(DeferredReplyQueue replies) implements BehaviorOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -34,7 +34,9 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** The entity's code threw: answer the present request with it, and restart the entity from its stored state. */
+    /**
+     * Reports that user code threw. The host fails the current request and restarts the entity from its stored state.
+     */
     record Fail(Throwable cause) implements BehaviorOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -42,7 +44,10 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** Write these events, all or none, then call {@link EntityBehavior#onWriteCommitted()} before anything else. */
+    /**
+     * Writes the events atomically. The host must call {@link EntityBehavior#onWriteCommitted()} before it passes
+     * another input.
+     */
     record Persist(List<Object> events) implements BehaviorOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -50,7 +55,10 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** Store this state in place of the one before, then call {@link EntityBehavior#onWriteCommitted()} before anything else. */
+    /**
+     * Replaces the stored state. The host must call {@link EntityBehavior#onWriteCommitted()} before it passes another
+     * input.
+     */
     record Save(Object state) implements BehaviorOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -58,7 +66,10 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** Write only the answer, then call {@link EntityBehavior#onWriteCommitted()} before anything else. */
+    /**
+     * Writes only delivery state, such as a stored reply. The host must call {@link EntityBehavior#onWriteCommitted()}
+     * before it passes another input.
+     */
     record StoreDeliveryState() implements BehaviorOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -66,7 +77,10 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** Erase all that is stored of the entity, then call {@link EntityBehavior#onWriteCommitted()}, and have another instance handle what comes next. */
+    /**
+     * Erases all stored data of the entity. The host then calls {@link EntityBehavior#onWriteCommitted()} and uses a
+     * new instance for later requests.
+     */
     record Erase() implements BehaviorOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -74,7 +88,7 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** Start a timer that delivers a request once, in place of any under the same key. */
+    /** Starts a one-time timer that delivers a request, replacing any timer with the same key. */
     record Schedule(String key, Duration delay, Object request) implements BehaviorOutput {
         public Schedule {
             requireWithin("delay", delay, Duration.ZERO);
@@ -86,7 +100,7 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** Start a timer that delivers a request again and again, in place of any under the same key. */
+    /** Starts a periodic timer that delivers a request, replacing any timer with the same key. */
     record Repeat(String key, Duration period, Object request) implements BehaviorOutput {
         public Repeat {
             requireWithin("period", period, Duration.ofNanos(1));
@@ -98,7 +112,7 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** Cancel the timer under a key, if there is one. */
+    /** Cancels the timer with the given key, if there is one. */
     record Cancel(String key) implements BehaviorOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -106,7 +120,10 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** Call {@code source} with a sink that hands its request to {@link EntityBehavior#receivePiped}. */
+    /**
+     * Starts a pipe. The host calls {@code source} with a sink that passes the result to
+     * {@link EntityBehavior#receivePiped}.
+     */
     record Pipe(Consumer<PipeSink> source) implements BehaviorOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -114,7 +131,7 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** Let a message go that is ready to leave. */
+    /** Sends a message that was deferred while the handler ran. */
     record Send(Runnable message) implements BehaviorOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -128,7 +145,7 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** One method per kind of output, so a host that forgets one does not compile. */
+    /** A visitor with one method for each kind of output, so that a host that omits one does not compile. */
     interface Handler {
         void onReply(Reply output);
 

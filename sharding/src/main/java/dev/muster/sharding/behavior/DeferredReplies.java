@@ -9,19 +9,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that one instance of an entity is to answer later. Those that are left when it ends go back to whoever asked, who sends them again.
- * Not thread safe: the instance owns it.
+ * Tracks the requests whose replies one entity instance has deferred. Requests that are still pending when the instance
+ * stops are returned to their callers, which retry them. Not thread safe: the instance owns it.
  */
 public final class DeferredReplies {
     private final EntityBehavior behavior;
     private final Set<DeferredRequest> pending = new LinkedHashSet<>();
 
-    /** For the instance with this behavior. */
     public DeferredReplies(EntityBehavior behavior) {
         this.behavior = behavior;
     }
 
-    /** Puts a request of the class {@code requestType} off. One that was told is over with this. */
+    /** Defers the reply to a request by adding it to a queue. A one-way request needs no reply and is ignored. */
     public void add(DeferredReplyQueue replies, RequestDelivery delivery, Class<?> requestType) {
         if (delivery.replyTo().isOneWay()) {
             return;
@@ -31,14 +30,17 @@ public final class DeferredReplies {
         replies.add(request);
     }
 
-    /** The answers that the last code gave do not leave: those who wait for them go back, as nothing else in the entity knows them any more. */
+    /**
+     * Returns for a retry the requests that the last handler replied to, because its write was discarded. They have
+     * already left their queue, so nothing else would ever reply to them.
+     */
     public void returnUnsentReplies() {
         returnForRetry(
                 pending.stream().filter(request -> request.hasReply).toList(),
                 "cannot yet store the write that its reply depends on");
     }
 
-    /** The instance ends. */
+    /** Returns all pending requests to their callers for a retry, because the instance is stopping. */
     public void close() {
         returnForRetry(List.copyOf(pending), "was stopped before it replied");
     }
@@ -51,11 +53,14 @@ public final class DeferredReplies {
         }
     }
 
-    /** One of them. Its answer leaves with all else that the code at work asks for, or not at all; then the instance ends, and it goes back. */
+    /**
+     * One deferred request. Its reply is a side effect of the handler that produces it, so it is sent only if that
+     * handler and its write succeed. Otherwise the instance stops and the request is returned for a retry.
+     */
     private final class DeferredRequest implements DeferredReplyQueue.Caller {
         private final RequestDelivery delivery;
         private final Class<?> requestType;
-        /** It has its answer, which may still wait for a write. */
+        /** Whether a handler has produced the reply, which may still be waiting for a write to commit. */
         private boolean hasReply;
 
         DeferredRequest(RequestDelivery delivery, Class<?> requestType) {

@@ -6,26 +6,27 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The requests that wait for the same thing, in the order in which they came. Not thread safe: an entity owns it. */
+/**
+ * A FIFO queue of callers whose replies are deferred until the same condition holds. Not thread safe: one entity owns
+ * it.
+ */
 public final class DeferredReplyQueue {
-    /** So many may wait. */
+    /** The maximum number of callers in one queue. */
     public static final int MAX_WAITING = 1000;
 
     private final Deque<Caller> callers = new ArrayDeque<>();
 
-    /** Whoever waits for an answer. */
+    /** A caller that is waiting for a deferred reply. */
     public interface Caller {
-        /** Answers with a value. */
         void reply(@Nullable Object value);
 
-        /** Answers with a refusal. */
         void reject(String reason);
 
-        /** Others have come who take its place. */
+        /** Fails the request as overloaded, because it was evicted from a full queue. */
         void failOverloaded();
     }
 
-    /** One more waits. */
+    /** Adds a caller. If the queue is full, the oldest caller is evicted and fails as overloaded. */
     public void add(Caller caller) {
         if (callers.size() >= MAX_WAITING) {
             callers.remove().failOverloaded();
@@ -33,17 +34,16 @@ public final class DeferredReplyQueue {
         callers.add(caller);
     }
 
-    /** Answers all with a value. */
+    /** Sends the same reply to all waiting callers and empties the queue. */
     public void replyAll(@Nullable Object value) {
         completeAll(caller -> caller.reply(value));
     }
 
-    /** Answers all with a refusal. */
+    /** Rejects all waiting callers and empties the queue. */
     public void rejectAll(String reason) {
         completeAll(caller -> caller.reject(reason));
     }
 
-    /** How many wait. */
     public int size() {
         return callers.size();
     }

@@ -36,32 +36,43 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the {@link DeliveryState} of one entity, and sees to it that whatever has a key counts once: a request of a caller, a message of another entity, the
- * answer to a message, a reminder. What the entity stores because of it is stored together with the note that it is done. Not thread safe: the entity's
- * instance owns it.
+ * Maintains the {@link DeliveryState} of one entity and makes each keyed input take effect exactly once. A keyed input
+ * is a request with an idempotency key, a message from another entity's outbox, the reply to one of this entity's
+ * outbox messages, or a reminder.
+ *
+ * <p>The tracker holds the input that is being handled. When the handler writes, the record that this input is done
+ * goes into the same atomic write as the events or the state, so a duplicate is recognized after any crash.
+ *
+ * <p>Not thread safe: the entity instance owns it.
  */
 public final class DeliveryTracker {
-    /** A caller's clock may be so far ahead of this node's. */
+    /** How far a caller's clock may be ahead of this node's clock. */
     private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 
-    /** An entity that owes a message is looked after at least so often, should its node end. */
+    /**
+     * An entity with unsent outbox messages is woken at least this often, so that they are still delivered if its node
+     * dies.
+     */
     private static final long OUTBOX_WAKEUP_MILLIS = 10_000;
 
     private final TypeProtocol protocol;
     private final ReplyRetention retention;
     private final long seed;
     private @Nullable DeliveryState deliveryState;
-    /** What has a key, and is at work: a {@link IdempotentRequest}, {@link KeyedMessage}, {@link Reminder}, {@link DeferredOutboxReply} or {@link OutgoingMessage}. */
+    /**
+     * The keyed input that is being handled: a {@link IdempotentRequest}, {@link KeyedMessage}, {@link Reminder},
+     * {@link DeferredOutboxReply} or {@link OutgoingMessage}.
+     */
     private @Nullable Object currentInput;
 
-    /** What is being written. */
+    /** The changes to the delivery state in the write that is in progress. */
     private DeliveryRecord pendingChanges = DeliveryRecord.EMPTY;
 
     private record IdempotentRequest(IdempotencyKey key, Class<?> request) {}
 
     private record KeyedMessage(OutboxMessageKey key, Class<?> request) {}
 
-    /** The code that makes an answer failed, so nothing may be written. */
+    /** Signals that nothing may be written, because the reply function threw or the write exceeds a limit. */
     public static final class WriteAbortedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -72,16 +83,16 @@ public final class DeliveryTracker {
             this.failure = failure;
         }
 
-        /** What the code threw. */
+        /** Returns the exception that fails the entity. */
         public Throwable failure() {
             return failure;
         }
     }
 
     /**
-     * For one instance of an entity.
+     * Creates the tracker of one entity instance.
      *
-     * @param seed differs from that of each other instance
+     * @param seed a value that differs between instances
      */
     public DeliveryTracker(TypeProtocol protocol, ReplyRetention retention, long seed) {
         this.protocol = protocol;
@@ -89,7 +100,12 @@ public final class DeliveryTracker {
         this.seed = seed;
     }
 
-    /** Takes a request in hand. True if it needs no handler: it has a key, and is answered as it was before, or refused. */
+    /**
+     * Answers a duplicate with its stored reply, or rejects a request whose key is unusable. Otherwise a keyed request
+     * becomes the current input.
+     *
+     * @return true if the request has been answered, and false if its handler must run
+     */
     public boolean tryAnswerWithoutHandler(RequestDelivery delivery, Object request, long nowMillis) {
         currentInput = null;
         if (delivery.key() instanceof IdempotencyKey key) {
@@ -141,7 +157,7 @@ public final class DeliveryTracker {
         delivery.replyTo().fail(status, delivery.label() + " " + reason);
     }
 
-    /** Takes a reminder in hand that is due. */
+    /** Makes a due reminder the current input, so that the next write removes or reschedules it. */
     public void beginReminder(Reminder due) {
         currentInput = due;
     }
@@ -151,22 +167,24 @@ public final class DeliveryTracker {
         currentInput = deferred;
     }
 
-    /** Takes the answer to a message in hand. */
+    /**
+     * Makes the reply to an outbox message the current input, so that the next write removes the message from the
+     * outbox.
+     */
     public void beginReply(OutgoingMessage answered) {
         currentInput = answered;
     }
 
-    /** Whatever is in hand is over, or is being written. */
     public void clearCurrentInput() {
         currentInput = null;
     }
 
-    /** Whether what is in hand has a key, so that it must be stored that it is done. */
+    /** Returns whether a keyed input is being handled, whose completion must be stored. */
     public boolean hasCurrentInput() {
         return currentInput != null;
     }
 
-    /** The class of the request being handled, if its reply is stored; otherwise null. */
+    /** Returns the class of the current request if its reply will be stored, and otherwise null. */
     public @Nullable Class<?> storedReplyRequestType() {
         if (currentInput instanceof IdempotentRequest idempotent) {
             return idempotent.request();
@@ -174,21 +192,24 @@ public final class DeliveryTracker {
         return currentInput instanceof KeyedMessage keyedMessage ? keyedMessage.request() : null;
     }
 
-    /** Whether one of the entity's messages will never be sent again. */
+    /**
+     * Returns whether one of this entity's outbox messages is settled, which means that it will never be sent again.
+     */
     public boolean isSettled(SettlementQueryKey key) {
         return deliveryState == null || deliveryState.isMessageSettled(key);
     }
 
     /**
-     * Returns the ledger entries for the write that the behavior has begun. If the reply is stored, too, this runs the
-     * reply function, but only after every check that could still prevent the write.
+     * Returns the changes to the delivery state for the write that the behavior has started. If the reply is stored,
+     * this also runs the reply function, but only after every check that could still prevent the write.
      *
-     * @param supportsMessages whether all members can read more than answers
-     * @param isFromCaller whether the request is an ask or a tell, which are subject to back-pressure
-     * @param trace the trace context of the messages and reminders that the code wants
-     * @throws WriteAbortedException when the reply function fails or the write exceeds a limit
-     * @throws ReleaseMismatchException when a member could not read the entries
-     * @throws WriteBlockedException when the outbox is full
+     * @param supportsMessages whether all members can read outbox, inbox and reminder entries, and not only stored
+     *     replies
+     * @param isFromCaller whether the input is an ask or a tell, which are subject to back-pressure
+     * @param trace the trace context to store with new messages and reminders
+     * @throws WriteAbortedException if the reply function fails or the write exceeds a limit
+     * @throws ReleaseMismatchException if a member could not read the entries
+     * @throws WriteBlockedException if the outbox is full
      */
     public DeliveryRecord prepareWrite(
             EntityBehavior behavior, Instant now, boolean supportsMessages, boolean isFromCaller, String trace) {
@@ -233,7 +254,10 @@ public final class DeliveryTracker {
         return pendingChanges;
     }
 
-    /** What comes again does so outside the trace, which would never end otherwise. */
+    /**
+     * Returns the entry that reschedules a repeating reminder or removes a one-time reminder. A repetition has no trace
+     * context, because the trace would never end.
+     */
     private static DeliveryEntry nextOccurrence(Reminder due, Instant now) {
         if (due.recurrence().isEmpty()) {
             return new ReminderRemoved(due.name());
@@ -253,7 +277,7 @@ public final class DeliveryTracker {
                     + " messages, not " + messages.size() + "; send the rest with later writes"));
         }
         Outbox outbox = outbox();
-        // A reply handler is what makes room, so it never waits.
+        // Handling a reply is what frees space in the outbox, so a reply handler never waits for space.
         if (outbox == null
                 || messages.isEmpty()
                 || currentInput instanceof OutgoingMessage
@@ -291,13 +315,19 @@ public final class DeliveryTracker {
         }
     }
 
-    /** Returns whether the erasure that the current message asks for waits, through other entities, for itself. */
+    /**
+     * Returns whether the erasure requested by the current message is deadlocked, because it waits for itself through
+     * other entities.
+     */
     public boolean isInErasureCycle() {
         Outbox outbox = outbox();
         return outbox != null && outbox.isInErasureCycle(currentOutboxNumber());
     }
 
-    /** Returns the number of the entity's own message that is being handled, or whose reply is; 0 if there is none. */
+    /**
+     * Returns the outbox number of the current input if it is a message from this entity to itself or the reply to an
+     * outbox message, and otherwise 0.
+     */
     private long currentOutboxNumber() {
         Outbox outbox = outbox();
         if (currentInput instanceof KeyedMessage keyedMessage
@@ -321,7 +351,10 @@ public final class DeliveryTracker {
         throw new AssertionError("expected a reply, a rejection or a failure, was " + output);
     }
 
-    /** When the entity must come into memory for what is being written, should it leave; {@link WakeupSchedule#NEVER} if it need not. */
+    /**
+     * Returns the earliest time at which the messages and reminders in the pending write require the entity to be
+     * active, or {@link WakeupSchedule#NEVER} if there are none.
+     */
     public long pendingWriteWakeupMillis(long nowMillis) {
         long wakeMillis = WakeupSchedule.NEVER;
         for (DeliveryEntry entry : pendingChanges.entries()) {
@@ -334,7 +367,10 @@ public final class DeliveryTracker {
         return wakeMillis;
     }
 
-    /** The same for what is stored. */
+    /**
+     * Returns the earliest time at which the committed messages and reminders require the entity to be active, or
+     * {@link WakeupSchedule#NEVER} if there are none.
+     */
     public long nextWakeupMillis(long nowMillis) {
         Reminders reminders = reminders();
         Outbox outbox = outbox();
@@ -347,7 +383,7 @@ public final class DeliveryTracker {
         return Math.min(wakeMillis, nowMillis + OUTBOX_WAKEUP_MILLIS + backoffMillis);
     }
 
-    /** What was begun is written. */
+    /** Applies the changes from {@link #prepareWrite} after the write has committed. */
     public void onWriteCommitted() {
         if (!pendingChanges.isEmpty()) {
             getOrCreateState().onWriteStored(pendingChanges);
@@ -355,14 +391,17 @@ public final class DeliveryTracker {
         }
     }
 
-    /** Takes what is stored. */
+    /** Applies delivery state that was read from the store. */
     public void restore(DeliveryRecord stored) {
         if (!stored.isEmpty()) {
             getOrCreateState().apply(stored);
         }
     }
 
-    /** Another entity had this id, and was erased: what others have sent up to now may have been for that one, so they are asked again. */
+    /**
+     * Records that an earlier entity with this ID was erased. A message sent before now may already have been handled
+     * by that entity, so its sender must confirm it before it is handled.
+     */
     public void startNewGeneration(Instant now) {
         long micros = TimeUnit.MILLISECONDS.toMicros(now.plus(MAX_CLOCK_SKEW).toEpochMilli());
         restore(new DeliveryRecord(0, List.of(), List.of(new EvictionWatermark(micros))));
@@ -375,27 +414,27 @@ public final class DeliveryTracker {
         return deliveryState;
     }
 
-    /** Forgets everything, as nothing of it is stored any more, or it is read anew. */
+    /** Drops the delivery state, because it was erased or is about to be read again. */
     public void clear() {
         deliveryState = null;
     }
 
-    /** The messages that the entity has still to send; null if it never had one. */
+    /** Returns the outbox, or null if the entity has never had an outgoing message. */
     public @Nullable Outbox outbox() {
         return deliveryState == null ? null : deliveryState.outbox();
     }
 
-    /** Those that it has handled; null if it never had one. */
+    /** Returns the record of handled incoming messages, or null if there has never been one. */
     public @Nullable Inbox inbox() {
         return deliveryState == null ? null : deliveryState.inbox();
     }
 
-    /** What it wants to be reminded of; null if it never wanted anything. */
+    /** Returns the stored reminders, or null if the entity has never had any. */
     public @Nullable Reminders reminders() {
         return deliveryState == null ? null : deliveryState.reminders();
     }
 
-    /** Returns the delivery progress and back-off to hand to the next instance, or null if there is none. */
+    /** Returns the delivery progress and backoff to hand to the next instance, or null if there is none. */
     public @Nullable RetryState retryState() {
         RetryState state = deliveryState == null ? null : deliveryState.retryState();
         return state == null || state.isEmpty() ? null : state;
@@ -408,17 +447,17 @@ public final class DeliveryTracker {
         }
     }
 
-    /** How much there is to be stored with a state. */
+    /** Returns the number of entries that a snapshot of the delivery state would contain. */
     public int size() {
         return deliveryState == null ? 0 : deliveryState.entryCount();
     }
 
-    /** All that is to be stored with the state. */
+    /** Returns the whole committed delivery state, to be stored with a state or a snapshot. */
     public DeliveryRecord snapshot() {
         return deliveryState == null ? DeliveryRecord.EMPTY : deliveryState.toFullRecord();
     }
 
-    /** The same once what has been begun is written. */
+    /** Returns the whole delivery state as it will be after the pending write commits. */
     public DeliveryRecord snapshotAfterPendingWrite() {
         if (pendingChanges.isEmpty()) {
             return snapshot();

@@ -20,21 +20,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The machine behind one entity instance: its handlers, its state, and the write in progress.
+ * The state machine of one entity instance: its handlers, its state and the write in progress. Each input method runs
+ * user code and returns a list of {@link BehaviorOutput}s, which the host (a node or {@code EntityKit}) performs.
  *
  * <pre>
- *   DECLARING --open(id)--> READY --receive: Persist, Save or Forget--> WRITING --written()--> READY
- *                             |                                          \--withdraw()--> READY
- *                             \---receive or written: Fail--> spent: the host makes a new behavior and restores it
+ *   DECLARING --open(id)--&gt; READY --Persist, Save or Forget--&gt; WRITING --onWriteCommitted()--&gt; READY
+ *                             |                                   \--discardPendingWrite()--&gt; READY
+ *                             \--Fail--&gt; FAILED: the host creates a new behavior and recovers it
  * </pre>
  *
- * <p>The next state is computed before the write, so an event that cannot be applied is never stored. What else a handler asks for (messages, timers,
- * pipes) is done once its write is stored. A handler that throws, or whose write is refused, leaves no trace. While {@value #MAX_PENDING_PIPES} pipes are
- * under way no request of others is taken: {@link #overloadReason}. Not thread safe, but for what says so: the entity's instance owns it.
+ * <p>The next state is computed before the write, so an event that cannot be applied is never stored. A handler's side
+ * effects (messages, timers and pipes) are released only after its write has committed. A handler that throws, or whose
+ * write is rejected, has no effect. While {@value #MAX_PENDING_PIPES} pipes are pending, the host rejects new requests;
+ * see {@link #overloadReason}.
+ *
+ * <p>Not thread safe, except where a method documents it. The entity instance owns this object.
  */
 @Pure
 public final class EntityBehavior {
-    /** With so many pipes under way, from the call until their request is handled, the entity has enough to do. */
+    /**
+     * The number of pending pipes at which the entity is overloaded. A pipe is pending from its start until its result
+     * is handled.
+     */
     public static final int MAX_PENDING_PIPES = 1000;
 
     private final Runnable onActivate;
@@ -50,19 +57,18 @@ public final class EntityBehavior {
     private int pendingPipes;
     private @Nullable Drainable drainable;
 
-    /** A behavior for an instance that is being constructed. */
     public EntityBehavior(String typeName, Runnable onActivate, Runnable onPassivate) {
         this.handlers = new HandlerRegistry(typeName);
         this.onActivate = onActivate;
         this.onPassivate = onPassivate;
     }
 
-    /** Makes this the behavior of an entity that stores its state as a whole. */
+    /** Sets the initial state of a durable-state entity, which stores its whole state on each write. */
     public void initDurableState(Object initial) {
         state = initial;
     }
 
-    /** Makes this the behavior of an event-sourced entity. */
+    /** Sets the initial state and the event handler of an event-sourced entity. */
     public void initEventSourced(Object initial, BiFunction<Object, Object, Object> eventHandler) {
         state = initial;
         applyEvent = eventHandler;
@@ -84,12 +90,10 @@ public final class EntityBehavior {
         }
     }
 
-    /** What the constructor declares. */
     public HandlerRegistry handlers() {
         return handlers;
     }
 
-    /** Where the entity's code asks for more than its effect. */
     public SideEffectCollector sideEffects() {
         return sideEffects;
     }
@@ -99,19 +103,25 @@ public final class EntityBehavior {
         return handlers.upcasts();
     }
 
-    /** The request classes that have a handler, in the order of their declaration. */
+    /** Returns the request classes that have a handler, in declaration order. */
     public Set<Class<?>> handledRequestTypes() {
         return handlers.handledRequestTypes();
     }
 
-    /** Gives the instance its id and its surroundings; from here on it has a state and can handle requests. */
+    /**
+     * Ends the construction phase by assigning the entity ID and the environment. From now on the instance can handle
+     * requests.
+     */
     public void open(String entityId, EntityEnvironment currentEnvironment) {
         id = entityId;
         environment = currentEnvironment;
         handlers.markConstructed();
     }
 
-    /** A reference to an entity, this one or another. */
+    /**
+     * Returns a reference to this or another entity. Messages that a handler sends through it wait for the handler's
+     * write.
+     */
     public <T extends Entity<T>> EntityRef<T> reference(Class<T> type, String entityId) {
         if (environment == null) {
             throw calledInConstructorError("entity(...)");
@@ -119,7 +129,7 @@ public final class EntityBehavior {
         return environment.entityRef(type, entityId, this);
     }
 
-    /** The time of day, where the instance is. */
+    /** Returns the host's wall-clock time, which is simulated in tests. */
     public Instant now() {
         if (environment == null) {
             throw calledInConstructorError("now()");
@@ -127,12 +137,11 @@ public final class EntityBehavior {
         return environment.now();
     }
 
-    /** Where it says that it is stuck, if it is a workflow. */
+    /** Returns the node's registry of stuck workflows. */
     public StuckWorkflows stuckWorkflows() {
         return Objects.requireNonNull(environment).stuckWorkflows();
     }
 
-    /** The instance's id. */
     public String id() {
         if (id == null) {
             throw calledInConstructorError("id()");
@@ -140,7 +149,7 @@ public final class EntityBehavior {
         return id;
     }
 
-    /** The state as stored last. */
+    /** Returns the last committed state. */
     public Object state() {
         if (id == null) {
             throw calledInConstructorError("state()");
@@ -152,17 +161,17 @@ public final class EntityBehavior {
         return state;
     }
 
-    /** Replaces the state by a stored one, in recovery. */
+    /** Replaces the current state with a stored state or snapshot during recovery. */
     public void restoreState(Object snapshot) {
         state = snapshot;
     }
 
-    /** Applies a stored event, in recovery. */
+    /** Applies a stored event to the state during recovery. */
     public void replayEvent(Object event) {
         state = stateAfterEvent(state(), event);
     }
 
-    /** Recovery is over. */
+    /** Runs the entity's {@code onActivate} callback after recovery. */
     public List<BehaviorOutput> activate() {
         return runUserCode(() -> {
             onActivate.run();
@@ -170,7 +179,10 @@ public final class EntityBehavior {
         });
     }
 
-    /** The instance is about to leave memory in good order. Only messages come out of it, or a failure. */
+    /**
+     * Runs the entity's {@code onPassivate} callback. Only messages and a failure are returned; timers and pipes that
+     * it starts are dropped.
+     */
     public List<BehaviorOutput> passivate() {
         sideEffects.clearCurrentRequest();
         return runUserCode(() -> {
@@ -180,29 +192,41 @@ public final class EntityBehavior {
         });
     }
 
-    /** Why the entity takes no request of others now, as a sentence; null when it does. */
+    /**
+     * Returns the error text if too many pipes are pending to accept another request, or null if the entity has
+     * capacity.
+     */
     public @Nullable String overloadReason() {
         return pendingPipes < MAX_PENDING_PIPES
                 ? null
                 : handlers.typeName() + " [" + id + "] has " + pendingPipes + " pending pipes";
     }
 
-    /** Whether a pipe is under way, whose request would be lost if the entity left memory. May be read by any thread, which may be told what was. */
+    /**
+     * Returns whether a pipe is pending, whose result would be lost by passivation. Thread safe; the result may be
+     * stale.
+     */
     public boolean hasPendingPipes() {
         return pendingPipes > 0;
     }
 
-    /** Handles one request. */
+    /** Runs the handler of a request that has no idempotency key, and returns its outputs. */
     public List<BehaviorOutput> receive(Object request) {
         return commitIfEmpty(runUserCode(() -> interpret(runHandler(request))));
     }
 
-    /** Handles one request whose answer is to be stored with what it leads to: see {@link #computeReplyBeforeWrite}. */
+    /**
+     * Runs the handler of a request whose reply must be stored in the same write as its effects, even if there are no
+     * events. See {@link #computeReplyBeforeWrite}.
+     */
     public List<BehaviorOutput> receiveIdempotent(Object request) {
         return runUserCode(() -> interpretIdempotent(runHandler(request)));
     }
 
-    /** The same for a request that nobody waits for: it is over with this, also if the entity would answer it later. */
+    /**
+     * Like {@link #receiveIdempotent}, for an input that has no caller, such as a reminder. An effect that defers the
+     * reply is treated as done.
+     */
     public List<BehaviorOutput> receiveWithoutCaller(Object request) {
         return runUserCode(() -> interpretWithoutCaller(runHandler(request)));
     }
@@ -222,16 +246,19 @@ public final class EntityBehavior {
     }
 
     /**
-     * What the entity does about the reply to a message that it has stored for another one; null if nothing.
+     * Runs the handler for the reply to one of this entity's outbox messages. Returns null if no handler is registered.
      *
-     * @param tag that of the message; may be empty
-     * @throws ReleaseMismatchException when this release does not know what the message was about
+     * @param tag the tag of the message; may be empty
+     * @throws ReleaseMismatchException if this release does not recognize the tag
      */
     public @Nullable List<BehaviorOutput> receiveReply(String tag, Object message, @Nullable Object reply) {
         return runResponseHandler(message, handlers.findReplyHandler(tag, message, reply));
     }
 
-    /** The same when the message was refused. */
+    /**
+     * Runs the handler for the rejection of one of this entity's outbox messages. Returns null if no handler is
+     * registered.
+     */
     public @Nullable List<BehaviorOutput> receiveRejection(String tag, Object message, String reason) {
         return runResponseHandler(message, handlers.findRejectionHandler(tag, message, reason));
     }
@@ -243,19 +270,19 @@ public final class EntityBehavior {
                         () -> interpretWithoutCaller(sideEffects.runHandler(handlers.typeName(), message, handler)));
     }
 
-    /** Stores what has become of messages since the last write. */
+    /** Starts a write that contains only the changes to the delivery state since the last write. */
     public List<BehaviorOutput> storeDeliveryState() {
         return runUserCode(() -> interpretIdempotent(new Effect.Done()));
     }
 
-    /** What is to be remembered from the present write on, beside the state. */
+    /** Returns the outbox messages and reminder changes that the handler attached to the pending write. */
     public List<DeliveryEntry> pendingDeliveryEntries() {
         return pendingWrite == null ? List.of() : pendingWrite.deliveryEntries();
     }
 
     /**
-     * Computes the reply before the write, so that it can be stored with it. The reply function sees the new state, as
-     * it does after a commit. If the result is a failure, nothing may be written.
+     * Computes the reply before the write, so that both can be stored together. The reply function sees the new state,
+     * as it would after the commit. If the result is a failure, the host must not write.
      */
     public BehaviorOutput computeReplyBeforeWrite() {
         Object committed = state;
@@ -272,10 +299,10 @@ public final class EntityBehavior {
         }
     }
 
-    /** Handles the request that a pipe brought home. */
+    /** Runs the handler for the request that a completed pipe produced. */
     public List<BehaviorOutput> receivePiped(Supplier<Object> request) {
         sideEffects.clearCurrentRequest();
-        pendingPipes = Math.max(0, pendingPipes - 1); // one of an instance before this one may come home here
+        pendingPipes = Math.max(0, pendingPipes - 1); // a pipe started by an earlier instance may complete here
         return commitIfEmpty(runUserCode(() -> interpret(
                 runHandler(Objects.requireNonNull(request.get(), "a pipe must produce a request, produced null")))));
     }
@@ -329,7 +356,10 @@ public final class EntityBehavior {
         return pendingWrite;
     }
 
-    /** What the last request has led to cannot be stored yet, so nothing of it is done: the state is what it was, and the next request may come. */
+    /**
+     * Discards the pending write and its side effects because it cannot be stored yet. The state is unchanged, and the
+     * next request can be handled.
+     */
     public void discardPendingWrite() {
         if (pendingWrite != null) {
             pendingPipes -= PendingWrite.countPipes(pendingWrite.sideEffects());
@@ -337,24 +367,29 @@ public final class EntityBehavior {
         }
     }
 
-    /** The events that are being written are stored in an earlier form, and say this when they are read again. So they have to say it now. */
+    /**
+     * Recomputes the next state from the events as they will be read back. During a rollout, events may be stored in an
+     * older schema, and the state in memory must match what a replay would produce.
+     */
     public void replacePendingEvents(List<Object> events) {
         replacePendingState(stateAfterEvents(events));
     }
 
-    /** The same for the state. */
+    /** Replaces the next state with the state as it will be read back from the store. */
     public void replacePendingState(Object next) {
         pendingWrite = requirePendingWrite().withNextState(next);
     }
 
-    /** A pipe has come home too early, and will come once more. */
+    /** Counts a pipe as pending again, because handling its result was postponed and will be retried. */
     public void markPipePendingAgain() {
         pendingPipes++;
     }
 
     /**
-     * Holds a message back that is ready to leave, if the entity's own code sends it: it leaves after the write that the code decides on, or not at
-     * all. False if somebody else does; then it may leave at once. May be called by any thread.
+     * Defers a send if the calling thread is running this entity's code. A deferred message is sent after the handler's
+     * write commits, or never. Thread safe.
+     *
+     * @return false if the caller is any other code, which may send the message immediately
      */
     public boolean tryDeferSend(Runnable sendAction) {
         EntityEnvironment currentEnvironment = environment;
@@ -362,8 +397,8 @@ public final class EntityBehavior {
     }
 
     /**
-     * The caller is about to wait for the answer to a message. If that is the entity's own code, which must not wait, the message leaves now: it would
-     * never be answered otherwise. May be called by any thread.
+     * Sends a deferred message immediately because the caller is about to block on its reply. Handlers should not
+     * block, but one that does would otherwise wait forever for a message that was never sent. Thread safe.
      */
     public void sendNowIfDeferred(Runnable sendAction) {
         EntityEnvironment currentEnvironment = environment;
@@ -378,7 +413,7 @@ public final class EntityBehavior {
     }
 
     @SuppressWarnings(
-            "unchecked") // persist(V...), save(S) and forget() of an entity with state S are the only makers of writes
+            "unchecked") // only persist(V...), save(S) and forget() of an entity with state S create these effects
     private List<BehaviorOutput> interpret(Effect<?> effect) {
         if (effect instanceof Effect.Reply<?> reply) {
             return List.of(new BehaviorOutput.Reply(reply.value()));
@@ -444,7 +479,10 @@ public final class EntityBehavior {
         return after;
     }
 
-    /** What the user's code asked for while it ran, then its effect; only its write, if it wants one, as the rest waits for that; or only its failure. */
+    /**
+     * Runs user code and returns its side effects followed by its own outputs. If the code starts a write, the side
+     * effects are attached to that write and are not returned. If the code throws, the only output is the failure.
+     */
     private List<BehaviorOutput> runUserCode(Supplier<List<BehaviorOutput>> userCode) {
         sideEffects.beginUserCode(Objects.requireNonNull(environment).currentThread());
         try {
@@ -463,7 +501,7 @@ public final class EntityBehavior {
             }
             outputs.addAll(effects);
             return outputs;
-        } catch (Throwable failure) { // whatever the user's code throws
+        } catch (Throwable failure) { // User code may throw anything.
             pendingWrite = null;
             return List.of(new BehaviorOutput.Fail(failure));
         } finally {

@@ -4,23 +4,29 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import java.time.Instant;
 
-/** What entities find around them: others, and the time. Their cluster, or a test. */
+/**
+ * The services that an entity gets from its host, such as references to other entities and the clock. A node and the
+ * test kit each implement it.
+ */
 public interface EntityEnvironment {
     /**
-     * A reference to one entity, for {@code sender}, which may hold back what is sent by it.
+     * Returns a reference to an entity. Messages sent through it are deferred while a handler of {@code sender} runs.
      *
-     * @throws IllegalArgumentException when the type is not known, or the id is not one
+     * @throws IllegalArgumentException if the type is unknown or the ID is invalid
      */
     <T extends Entity<T>> EntityRef<T> entityRef(Class<T> type, String id, EntityBehavior sender);
 
-    /** The time of day. */
+    /** Returns the wall-clock time. */
     Instant now();
 
-    /** Where workflows say that they are stuck. */
+    /** Returns the registry of stuck workflows. */
     default StuckWorkflows stuckWorkflows() {
         return new StuckWorkflows();
     }
 
-    /** Who runs the code that asks for this: the present thread. */
+    /**
+     * Returns an object that identifies the calling thread. It is used to detect whether a call comes from the entity's
+     * own handler.
+     */
     Object currentThread();
 }

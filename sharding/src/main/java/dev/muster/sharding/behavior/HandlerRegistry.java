@@ -14,14 +14,20 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the constructor of one entity declares: its handlers, in their order, and its upcasts. */
+/**
+ * The handlers and upcasts that the constructor of one entity instance registers. Registration is closed when the
+ * constructor ends.
+ */
 public final class HandlerRegistry {
     private final String typeName;
-    /** Each class of requests, and its handler behind it: one array, as each entity in memory has it. */
+    /**
+     * Alternating request classes and their handlers. A flat array is smaller than a map, and every active entity has
+     * one.
+     */
     private Object[] typesAndHandlers = {};
-    /** What is done about answers to messages; null for most entities. */
+    /** The handlers for replies to and rejections of outbox messages. Null for most entities. */
     private @Nullable ResponseHandlers responseHandlers;
-    /** Null once it is complete: stored forms are read with the upcasts of another instance. */
+    /** Null after construction, because stored data is decoded with the upcasts of another instance. */
     private @Nullable UpcastRegistry upcasts;
 
     private boolean isConstructed;
@@ -36,15 +42,15 @@ public final class HandlerRegistry {
         this.typeName = typeName;
     }
 
-    /** Kept in one place, as each entity in memory has it. */
+    /** Returns the entity type's name. It is stored only here, to save a field in every active entity. */
     String typeName() {
         return typeName;
     }
 
     /**
-     * Checks that the entity is being constructed.
+     * Throws {@link IllegalStateException} if the entity's constructor has ended.
      *
-     * @param callDescription what was called, for the failure
+     * @param callDescription the method that was called, for the error message
      */
     public void requireInConstructor(String callDescription) {
         if (isConstructed) {
@@ -52,16 +58,15 @@ public final class HandlerRegistry {
         }
     }
 
-    /** The constructor is over. */
     void markConstructed() {
         isConstructed = true;
         upcasts = null;
     }
 
     /**
-     * What the constructor says about things stored in an earlier form.
+     * Returns the upcasts that the constructor registers for data stored in an older schema.
      *
-     * @throws IllegalStateException when the constructor is over
+     * @throws IllegalStateException if the constructor has ended
      */
     UpcastRegistry upcasts() {
         if (isConstructed) {
@@ -74,7 +79,7 @@ public final class HandlerRegistry {
         return upcasts;
     }
 
-    /** Declares the handler of one request class. */
+    /** Registers the handler for one request class. */
     public void addRequestHandler(Class<?> requestType, Function<Object, Effect<?>> handler) {
         requireInConstructor(formatCall("on", requestType));
         int end = typesAndHandlers.length;
@@ -95,8 +100,7 @@ public final class HandlerRegistry {
         return handled;
     }
 
-    /** Runs the handler of a request. */
-    @SuppressWarnings("unchecked") // what is behind a class is what was added with it
+    @SuppressWarnings("unchecked") // each class is followed by the handler that was registered for it
     Effect<?> invokeHandler(Object request) {
         int index = indexOf(request.getClass());
         if (index == typesAndHandlers.length) {
@@ -106,7 +110,7 @@ public final class HandlerRegistry {
         return ((Function<Object, Effect<?>>) typesAndHandlers[index + 1]).apply(request);
     }
 
-    /** Declares what happens when a message of that class, which the entity has stored for another one, is answered. */
+    /** Registers the handler for replies to outbox messages of the given class. */
     public void addReplyHandler(Class<?> message, BiFunction<Object, @Nullable Object, Effect<?>> handler) {
         requireInConstructor(formatCall("onReply", message));
         if (getOrCreateResponseHandlers().replies.putIfAbsent(message, handler) != null) {
@@ -114,7 +118,7 @@ public final class HandlerRegistry {
         }
     }
 
-    /** The same when it is refused. */
+    /** Registers the handler for rejections of outbox messages of the given class. */
     public void addRejectionHandler(Class<?> message, BiFunction<Object, String, Effect<?>> handler) {
         requireInConstructor(formatCall("onRejected", message));
         if (getOrCreateResponseHandlers().rejections.putIfAbsent(message, handler) != null) {
@@ -122,7 +126,7 @@ public final class HandlerRegistry {
         }
     }
 
-    /** Declares what happens when a message is answered that was stored with a tag. */
+    /** Registers the handler for replies to and rejections of all outbox messages that carry a tag. */
     public void setTaggedReplyHandler(TaggedReplyHandler handler) {
         getOrCreateResponseHandlers().tagged = handler;
     }
@@ -134,7 +138,7 @@ public final class HandlerRegistry {
         }
     }
 
-    /** What is to be done about the reply to a message; null if nothing. */
+    /** Returns the handler for the reply to an outbox message, bound to its arguments, or null if there is none. */
     @Nullable
     Supplier<Effect<?>> findReplyHandler(String tag, Object message, @Nullable Object reply) {
         TaggedReplyHandler tagged = findTaggedHandler(tag);
@@ -145,7 +149,7 @@ public final class HandlerRegistry {
         return handler == null ? null : () -> handler.apply(message, reply);
     }
 
-    /** The same when it was refused. */
+    /** Returns the handler for the rejection of an outbox message, bound to its arguments, or null if there is none. */
     @Nullable
     Supplier<Effect<?>> findRejectionHandler(String tag, Object message, String reason) {
         TaggedReplyHandler tagged = findTaggedHandler(tag);
@@ -179,12 +183,12 @@ public final class HandlerRegistry {
         return method + "(" + type.getSimpleName() + ".class, ...)";
     }
 
-    /** Whether there is any for answers to messages. */
+    /** Returns whether any handler is registered for replies to or rejections of outbox messages. */
     public boolean hasResponseHandlers() {
         return responseHandlers != null;
     }
 
-    /** Where the class is among those that have a handler; behind the last if it is not. */
+    /** Returns the index of a request class in the handler array, or the array's length if the class has no handler. */
     private int indexOf(Class<?> requestType) {
         int index = 0;
         while (index < typesAndHandlers.length && typesAndHandlers[index] != requestType) {

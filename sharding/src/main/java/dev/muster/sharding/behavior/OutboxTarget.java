@@ -5,10 +5,12 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.request.EntityName;
 
-/** A reference to an entity, for messages to it that are stored before they are sent. */
+/**
+ * The internal view of an {@code EntityRef} as the receiver of outbox messages, which are stored before they are sent.
+ */
 public interface OutboxTarget {
     /**
-     * Returns a reference as the receiver of stored messages.
+     * Casts a reference to an outbox target.
      *
      * @throws IllegalArgumentException if Muster did not create the reference
      */
@@ -21,21 +23,22 @@ public interface OutboxTarget {
                         + entity.getClass().getName());
     }
 
-    /** Which entity. */
+    /** Returns the type and ID of the receiver. */
     EntityName entityName();
 
     /**
-     * A request to it, as it is stored.
+     * Encodes a request to this entity for storage in the sender's outbox.
      *
-     * @throws IllegalArgumentException when the entity stores nothing, so that it could not know what it has handled
-     * @throws UnserializableMessage when the entity has no such request, or it cannot be encoded
+     * @throws IllegalArgumentException if the receiver is not persistent, and so cannot detect duplicates
+     * @throws UnserializableMessage if the request is not in the receiver's protocol or cannot be encoded
      */
     EncodedValue encodeRequest(Object request);
 
     /**
-     * Checks a request that an entity on another node is going to store.
+     * Checks that all live releases can read a request that an entity on another node is going to store.
      *
-     * @throws dev.muster.sharding.codec.ReleaseMismatchException when a release that serves, or may come back, could not deliver it
+     * @throws dev.muster.sharding.codec.ReleaseMismatchException if a release that is running, or may be rolled back
+     *     to, could not deliver it
      */
     default void requireReadable(String senderType, EncodedValue request) {}
 }

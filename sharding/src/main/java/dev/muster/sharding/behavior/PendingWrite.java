@@ -8,13 +8,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an entity is storing.
+ * A write that an entity has started, with everything that must happen when it commits.
  *
- * @param nextState the state to be; the last one, if it is erased
- * @param replyFunction what the caller gets once it is stored; nothing when this is null
- * @param sideEffects what else the handler asked for
- * @param deliveryEntries what the entity is to remember from then on, beside its state
- * @param precomputedReply what the caller gets, if that is known already
+ * @param nextState the state after the commit; for an erasure, the last state
+ * @param replyFunction computes the reply from the new state; null if the request is only acknowledged
+ * @param sideEffects the messages, timers and pipes to release after the commit
+ * @param deliveryEntries the outbox messages and reminder changes to store in the same write
+ * @param precomputedReply the reply, if it was computed before the write
  */
 record PendingWrite(
         Object nextState,
@@ -22,7 +22,7 @@ record PendingWrite(
         List<BehaviorOutput> sideEffects,
         List<DeliveryEntry> deliveryEntries,
         @Nullable BehaviorOutput precomputedReply) {
-    /** One that nothing else follows yet. */
+    /** Creates a write that has no side effects yet. */
     static PendingWrite of(Object nextState, @Nullable Function<Object, ?> replyFunction) {
         return new PendingWrite(nextState, replyFunction, List.of(), List.of(), null);
     }
@@ -41,7 +41,6 @@ record PendingWrite(
         return new PendingWrite(nextState, replyFunction, sideEffects, List.copyOf(entries), precomputedReply);
     }
 
-    /** The same, which leads to another state. */
     PendingWrite withNextState(Object corrected) {
         return new PendingWrite(corrected, replyFunction, sideEffects, deliveryEntries, precomputedReply);
     }
@@ -59,7 +58,7 @@ record PendingWrite(
                 outputs.stream().filter(BehaviorOutput.Pipe.class::isInstance).count();
     }
 
-    /** The caller's answer. Runs the user's code, unless it has run already. */
+    /** Returns the reply for the caller. Runs the user's reply function unless the reply was precomputed. */
     BehaviorOutput computeReply() {
         return precomputedReply == null
                 ? new BehaviorOutput.Reply(replyFunction == null ? null : replyFunction.apply(nextState))

@@ -3,7 +3,10 @@ package dev.muster.sharding.behavior;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** The entity's end of one pipe. {@link #accept} must be called exactly once, from any thread, with the request to handle. */
+/**
+ * The entity's end of one pipe. {@link #accept} must be called exactly once, from any thread, with the request to
+ * handle.
+ */
 public interface PipeSink extends Consumer<Supplier<Object>> {
     /**
      * Runs work that may block, with the entity's logging and trace context. The work must not throw.
@@ -13,6 +16,9 @@ public interface PipeSink extends Consumer<Supplier<Object>> {
      */
     Runnable runBlocking(Runnable work);
 
-    /** Returns whether the instance that opened the pipe has left memory. Thread safe; the result may be stale. */
+    /**
+     * Returns whether the instance that started the pipe has been passivated or has failed. Thread safe; the result may
+     * be stale.
+     */
     boolean isInstanceStopped();
 }

@@ -8,30 +8,37 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an entity's code asks for while it runs, beside the effect that it returns: messages, timers, pipes, and what is stored with its write. Its
- * behavior collects that when the code is over. Not thread safe, but for {@link #tryDeferSend} and {@link #removeDeferredSend}.
+ * Collects the side effects that an entity's code requests while it runs, in addition to the effect that it returns:
+ * messages, timers, pipes, and the outbox messages and reminders that are stored with its write. {@link EntityBehavior}
+ * takes them when the code returns. Not thread safe, except for {@link #tryDeferSend} and {@link #removeDeferredSend}.
  */
 public final class SideEffectCollector {
-    /** Who runs the entity's code. Another thread may see an old value, but never itself in it. */
+    /**
+     * The thread that is running the entity's code. Another thread may read a stale value, but that value is never the
+     * reading thread itself.
+     */
     private @Nullable Object runningThread;
-    /** Null until the code asks for something. */
+    /** Null until the code requests a side effect. */
     private @Nullable List<BehaviorOutput> outputs;
-    /** The handler at work has begun a write, which it must return as its effect. */
+    /**
+     * Whether the running handler has called persist, save or forget, in which case it must return that write as its
+     * effect.
+     */
     private boolean hasStartedWrite;
-    /** Where the handler at work wants its request to wait for an answer. */
+    /** The queue in which the current request should wait for a deferred reply, if the handler chose one. */
     private @Nullable DeferredReplyQueue deferredReplyQueue;
-    /** What the handler at work wants to be stored beside its events or state. Null until one wants something. */
+    /** The entries that the running handler stores along with its events or state. Null until there is one. */
     private @Nullable AttachedEntries attachedEntries;
 
     /** The class of the latest request, for reports about blocked handlers. */
     private @Nullable Class<?> currentRequest;
 
     private static final class AttachedEntries {
-        /** The events or the state with which it is to be stored. */
+        /** The list of events or the state to which the entries are attached. */
         private final Object write;
 
         private final List<DeliveryEntry> entries = new ArrayList<>();
-        /** Something was wanted with other events or another state, too. */
+        /** Whether the handler attached entries to more than one write, which is an error. */
         private boolean spansSeveralWrites;
 
         private AttachedEntries(Object write) {
@@ -46,7 +53,7 @@ public final class SideEffectCollector {
         }
     }
 
-    /** Asks for a timer, its end, or a pipe. */
+    /** Records a request to start or cancel a timer, start a pipe, or send a message. */
     public void addOutput(BehaviorOutput output) {
         if (outputs == null) {
             outputs = new ArrayList<>(2);
@@ -54,20 +61,22 @@ public final class SideEffectCollector {
         outputs.add(output);
     }
 
-    /** Takes note that the handler wants to write; {@link #runHandler} sees whether it says so in the end. */
+    /**
+     * Records that the handler has started a write, so that {@link #runHandler} can check that the handler returns it.
+     */
     public void markWriteStarted() {
         hasStartedWrite = true;
     }
 
-    /** Takes note of where the present request is to wait for its answer. */
+    /** Records the queue in which the current request waits for its reply. */
     public void deferReplyTo(DeferredReplyQueue replies) {
         deferredReplyQueue = replies;
     }
 
     /**
-     * Has something stored with the events or the state that the handler at work stores.
+     * Attaches an outbox message or a reminder change to the write of the running handler.
      *
-     * @param write these events or this state, which the handler must return
+     * @param write the list of events or the state, which the handler must return as its effect
      */
     public void attachToWrite(DeliveryEntry entry, Object write) {
         if (attachedEntries == null) {
@@ -77,7 +86,7 @@ public final class SideEffectCollector {
         attachedEntries.entries.add(entry);
     }
 
-    /** Holds a message back if it is the entity's own code that asks. */
+    /** Defers a send and returns true if the calling thread is running the entity's code. */
     boolean tryDeferSend(Runnable sendAction, Object callingThread) {
         if (runningThread != callingThread) {
             return false;
@@ -86,7 +95,7 @@ public final class SideEffectCollector {
         return true;
     }
 
-    /** Whether it was held back for that code, and is not any more. */
+    /** Removes a send that the calling thread deferred earlier, and returns whether there was one. */
     boolean removeDeferredSend(Runnable sendAction, Object callingThread) {
         return runningThread == callingThread && outputs != null && outputs.remove(new BehaviorOutput.Send(sendAction));
     }
@@ -101,7 +110,7 @@ public final class SideEffectCollector {
         runningThread = thread;
     }
 
-    /** Runs the handler of a request, and checks that it returns the write that it has begun. */
+    /** Runs the handler of a request, and checks that it returns the write that it started, if any. */
     Effect<?> runHandler(String typeName, Object request, Supplier<Effect<?>> handler) {
         hasStartedWrite = false;
         deferredReplyQueue = null;
@@ -148,7 +157,7 @@ public final class SideEffectCollector {
         return attachedEntries == null ? List.of() : attachedEntries.entries;
     }
 
-    /** In the order in which it was asked for; null if nothing was. */
+    /** Removes and returns the collected outputs in the order of their requests, or returns null if there are none. */
     @Nullable
     List<BehaviorOutput> drainOutputs() {
         List<BehaviorOutput> drained = outputs;
@@ -156,7 +165,7 @@ public final class SideEffectCollector {
         return drained;
     }
 
-    /** What has not been collected leaves no trace. */
+    /** Marks the end of user code and discards any side effects that were not drained. */
     void endUserCode() {
         runningThread = null;
         attachedEntries = null;

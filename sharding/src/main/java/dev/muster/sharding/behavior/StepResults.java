@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The value that a call returns can be of any type, so it cannot be stored until {@code keep} has put it into the
  * plan. Holding it here, outside the entity, means that a failing {@code keep}, a failed write or passivation does not
- * cause the call to be repeated. An entry is removed when its step ends. Entries of workflows that have moved to another
- * node are evicted, least recently used first. Thread safe.
+ * cause the call to be repeated. An entry is removed when its step ends. Entries of workflows that have moved to
+ * another node are evicted, least recently used first. Thread safe.
  */
 public final class StepResults {
     static final int MAX_ENTRIES = 10_000;
@@ -43,7 +43,7 @@ public final class StepResults {
             return value;
         }
 
-        /** Returns the reason if the step was refused, and null if it succeeded. */
+        /** Returns the reason if the step was rejected, and null if it succeeded. */
         public @Nullable String rejectionReason() {
             return rejectionReason;
         }
@@ -62,7 +62,7 @@ public final class StepResults {
         }
     }
 
-    /** Adds a result unless the step has one, and returns the one that counts. */
+    /** Adds a result unless the step already has one, and returns the step's first result. */
     public synchronized Result addIfAbsent(String key, Result result) {
         Result first = get(key);
         if (first != null) {

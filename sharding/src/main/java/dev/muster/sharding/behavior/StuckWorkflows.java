@@ -9,11 +9,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The stuck workflows of one node. A workflow renews its entry when it is activated and after each failed attempt, so an
- * entry that expires belongs to a workflow that has moved and is listed elsewhere. Thread safe.
+ * The stuck workflows of one node. A workflow renews its entry when it is activated and after each failed attempt, so
+ * an entry that expires belongs to a workflow that has moved and is listed elsewhere. Thread safe.
  */
 public final class StuckWorkflows {
-    /** So many are listed. */
+    /** The maximum number of workflows in the list. Further ones are not listed. */
     public static final int MAX_ENTRIES = 1000;
 
     private final SortedMap<EntityName, Entry> entries = new TreeMap<>();
@@ -38,7 +38,7 @@ public final class StuckWorkflows {
         return stepResults;
     }
 
-    /** Those of a type, by their ids. */
+    /** Returns the stuck workflows of one type, keyed by workflow ID. */
     public synchronized SortedMap<String, WorkflowStatus> findByType(String type, Instant now) {
         removeExpired(now);
         SortedMap<String, WorkflowStatus> found = new TreeMap<>();

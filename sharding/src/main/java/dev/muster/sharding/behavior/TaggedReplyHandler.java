@@ -7,7 +7,10 @@ import dev.muster.sharding.delivery.Reminders;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Handles the answers to stored messages that carry a tag. Workflows tag each message with the step that sent it. */
+/**
+ * Handles the replies to and rejections of outbox messages that carry a tag. Workflows tag each message with the step
+ * that sent it.
+ */
 public interface TaggedReplyHandler {
     /**
      * Called by the host once, before recovery.
@@ -17,9 +20,9 @@ public interface TaggedReplyHandler {
     void attach(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders);
 
     /**
-     * Checks that this release knows the tag.
+     * Checks that this release recognizes the tag.
      *
-     * @throws ReleaseMismatchException if it does not; the answer is delivered again later
+     * @throws ReleaseMismatchException if it does not; the reply is delivered again later
      */
     void requireKnownTag(String tag);
 

@@ -1,4 +1,7 @@
-/** What an entity's code makes of a request: its handlers, its state and their outputs, the same on a node and in {@code EntityKit}. */
+/**
+ * Runs an entity's handlers and turns their effects into outputs for the host to perform. The same code runs on a node
+ * and in {@code EntityKit}.
+ */
 @NullMarked
 package dev.muster.sharding.behavior;
 

@@ -16,25 +16,25 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A request with the address of its receiver, encoded.
+ * An encoded request together with the address of the entity to which a {@link Forwarder} must send it.
  *
- * @param type the name of the receiver's type
- * @param id the receiver's id
- * @param name that of the request
- * @param value the request; not to be changed
+ * @param type the receiver's entity type name
+ * @param id the receiver's entity id
+ * @param name the request's wire name
+ * @param value the encoded request, which must not be modified
  */
 @Wire("Letter")
-@SuppressWarnings("ArrayRecordComponent") // it travels as it is, and nobody compares it
+@SuppressWarnings("ArrayRecordComponent") // The array is passed on unchanged, and instances are never compared.
 public record ForwardedMessage(String type, String id, String name, byte[] value) {
     /**
-     * For an entity.
+     * Encodes a request to the given entity.
      *
-     * @throws UnserializableMessage when the entity has no such request, or it cannot be encoded
+     * @throws UnserializableMessage if the request is not part of the entity's protocol or cannot be encoded
      */
     public static <E extends Entity<E>> ForwardedMessage of(EntityRef<E> to, Request<E, ?> request) {
         OutboxTarget receiver = (OutboxTarget) to;
         EncodedValue encoded = receiver.encodeRequest(request);
-        // The forwarder may be on a node of the other release, which takes the bytes as they are.
+        // The forwarder may run on a node of another release, and passes the bytes on without converting them.
         receiver.requireReadable(WireNames.nameOf(Forwarder.class), encoded);
         return new ForwardedMessage(
                 receiver.entityName().type(),
@@ -44,9 +44,9 @@ public record ForwardedMessage(String type, String id, String name, byte[] value
     }
 
     /**
-     * Checks without a node what {@link #of} checks, for test kits.
+     * Performs the validation of {@link #of} without a node, for use by test kits.
      *
-     * @throws IllegalArgumentException if the id is invalid or the receiver stores nothing
+     * @throws IllegalArgumentException if the id is invalid or the receiver's type is not persistent
      * @throws UnserializableMessage if the request cannot be encoded or is too large
      */
     public static <E extends Entity<E>> void requireSendable(Class<E> type, String id, Request<E, ?> request) {
@@ -55,7 +55,10 @@ public record ForwardedMessage(String type, String id, String name, byte[] value
         CodecRoundTrip.roundTripRequest(type, request);
     }
 
-    /** The receiver, for {@code thenSend}; whatever it is to get there, it gets this. */
+    /**
+     * Returns a reference to the receiver for use with {@code thenSend}. It ignores the request passed to
+     * {@code thenSend} and sends this message's encoded request instead.
+     */
     EntityRef<Forwarder> toReceiverRef() {
         return new PreEncodedRef(this);
     }

@@ -7,28 +7,28 @@ import dev.muster.sharding.Wire;
 import java.util.List;
 
 /**
- * Sends on what one source has for other entities. The source numbers it, and may bring it again: each number counts once, as what is sent is stored
- * together with the number.
+ * An entity that forwards messages exactly once on behalf of a source that is not an entity, such as a consumer. The
+ * source numbers each group of messages and may submit it repeatedly. The forwarder stores the number in the same write
+ * that adds the messages to its outbox, so it can ignore duplicates.
  */
 @Wire(Forwarder.TYPE_NAME)
 public final class Forwarder extends DurableEntity<Forwarder, Forwarder.Position> {
     static final String TYPE_NAME = "muster-forwarder";
 
     /**
-     * How far the source has come.
+     * A position in the source's sequence, ordered by run and then by number.
      *
-     * @param run how often it has begun anew
-     * @param number its last one in that run
+     * @param run increases each time the source starts over
+     * @param number the sequence number within that run
      */
     @Wire("Position")
     public record Position(long run, long number) {
-        /** Whether this is later. */
         public boolean isAfter(Position other) {
             return run > other.run || (run == other.run && number > other.number);
         }
     }
 
-    /** Sends letters, unless the source has come so far before. */
+    /** Forwards the messages, unless the forwarder has already reached the given position. */
     @Wire("Forward")
     public record Forward(Position at, List<ForwardedMessage> letters) implements Request<Forwarder, Void> {
         public Forward {
@@ -36,11 +36,10 @@ public final class Forwarder extends DurableEntity<Forwarder, Forwarder.Position
         }
     }
 
-    /** How far the source has come. */
+    /** Queries the last position whose messages were accepted. */
     @Wire("Reached")
     public record Reached() implements Request<Forwarder, Position> {}
 
-    /** One that has sent nothing. */
     public Forwarder() {
         super(new Position(0, 0));
         on(Reached.class, reached -> reply(state()));

@@ -19,28 +19,28 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns what the entities of one type have stored into JSON, in the form that this release gives it. What this release cannot read is shown as it is
- * stored. Thread safe.
+ * Converts the stored events and states of one entity type to JSON for the admin API. Values are upcast to their
+ * current schema; a value that this release cannot read is shown exactly as stored. Thread safe.
  */
 public final class StoredEntityInspector {
     private final EntityTypeContext typeContext;
     private final TypeProtocol protocol;
 
     /**
-     * An event or a state.
+     * An event or a state as JSON.
      *
-     * @param name that of its type on the wire
-     * @param bytes how large it is when it is stored
+     * @param name the wire name of its type
+     * @param bytes its encoded size
      */
     public record JsonValue(String name, JsonNode json, int bytes) {}
 
     /**
-     * A state that was made of a snapshot and events.
+     * A state that was rebuilt from a snapshot and events.
      *
-     * @param state null if it cannot be told
-     * @param sequenceNr up to which it has the events
-     * @param fault why it cannot be told, or what it lacks; null if all is well
-     * @param isEmpty whether the entity has never stored anything, or was erased since
+     * @param state the state as JSON, or null if it could not be rebuilt
+     * @param sequenceNr the sequence number of the last event that it includes
+     * @param fault why the state is missing or incomplete, or null if it is complete
+     * @param isEmpty whether the entity has never stored anything or has been erased
      */
     public record RebuiltState(
             @Nullable JsonNode state,
@@ -48,9 +48,12 @@ public final class StoredEntityInspector {
             @Nullable String fault,
             boolean isEmpty) {}
 
-    /** The events of one entity. */
+    /** Reads the stored events of one entity. */
     public interface EventSource {
-        /** Feeds those from a sequence number on to a consumer, and then gives the highest number that the entity had used when this began. */
+        /**
+         * Passes the events from the given sequence number onward to the consumer. Returns the entity's highest
+         * sequence number as of the start of the replay.
+         */
         long replay(long fromSequenceNr, Consumer<PersistentRepr> eventConsumer);
     }
 
@@ -59,22 +62,23 @@ public final class StoredEntityInspector {
         this.protocol = typeContext.protocol();
     }
 
-    /** Under which name one of its entities is stored. */
     public String persistenceIdOf(String entityId) {
         return TypeStorage.persistenceIdOf(protocol.name(), entityId);
     }
 
-    /** Whether its entities store events or states. */
+    /** Returns whether the entity type is event sourced or durable. */
     public boolean isPersistent() {
         return protocol.isPersistent();
     }
 
-    /** Whether they store events. */
     public boolean isEventSourced() {
         return protocol.isEventSourced();
     }
 
-    /** The event in what a journal has stored; empty for what an entity remembers beside its events. */
+    /**
+     * Converts a journal payload to JSON. Returns an empty result if the payload is not an event but only delivery
+     * state, such as stored replies.
+     */
     public Optional<JsonValue> inspectEvent(Object stored) {
         return stored instanceof StoredEvent event
                 ? Optional.of(toJsonUpcastIfPossible(
@@ -83,9 +87,9 @@ public final class StoredEntityInspector {
     }
 
     /**
-     * The state in what a state store has stored.
+     * Converts a value from the durable state store to JSON.
      *
-     * @throws IllegalStateException if it is none of an entity
+     * @throws IllegalStateException if the value is not an entity's state
      */
     public JsonValue inspectState(Object stored) {
         if (stored instanceof StoredState state) {
@@ -97,9 +101,9 @@ public final class StoredEntityInspector {
     }
 
     /**
-     * The state that an event-sourced entity would recover.
+     * Rebuilds the state that an event-sourced entity would recover.
      *
-     * @param snapshotLoader gives the newest that is stored under an id
+     * @param snapshotLoader loads the latest snapshot for a persistence id
      */
     public RebuiltState rebuildState(
             String entityId, Function<String, Optional<SelectedSnapshot>> snapshotLoader, EventSource eventSource) {
@@ -122,7 +126,7 @@ public final class StoredEntityInspector {
     private static JsonValue toJsonUpcastIfPossible(EncodedValue stored, UnaryOperator<EncodedValue> upcast) {
         try {
             return toJson(upcast.apply(stored));
-        } catch (Exception unreadable) { // upcasts may throw anything
+        } catch (Exception unreadable) { // Upcasts are user code and may throw anything.
             return toJson(stored);
         }
     }

@@ -8,7 +8,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;
 
-/** The {@link StoredEntityInspector} of each entity type that an actor system hosts. Thread safe. */
+/**
+ * A Pekko extension that holds the {@link StoredEntityInspector} of each entity type that the node hosts. Thread safe.
+ */
 public final class StoredEntityInspectors implements Extension {
     private static final PerSystemExtensionId<StoredEntityInspectors> ID =
             new PerSystemExtensionId<>(system -> new StoredEntityInspectors());
@@ -17,17 +19,15 @@ public final class StoredEntityInspectors implements Extension {
 
     private StoredEntityInspectors() {}
 
-    /** Those of an actor system, classic or typed. */
     public static StoredEntityInspectors of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }
 
-    /** A type is hosted from now on. */
     public void register(EntityTypeContext typeContext) {
         inspectorsByType.put(typeContext.typeName(), new StoredEntityInspector(typeContext));
     }
 
-    /** The type with a name, which must be hosted. */
+    /** Returns the inspector for an entity type, which this node must host. */
     public StoredEntityInspector forType(String typeName) {
         return Objects.requireNonNull(inspectorsByType.get(typeName), typeName);
     }

@@ -13,18 +13,18 @@ import java.util.function.Consumer;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
- * Finds the messages that {@link Forwarder}s have stored and not delivered yet.
+ * Finds the messages that {@link Forwarder}s have stored but not yet delivered.
  *
- * <p>An entity enters the wake-up schedule of its shard before it stores a message, and stays there until the answer is
- * stored. The schedules therefore list every forwarder with a message, whichever node or release has written it and
- * whether or not it is in memory. Only the store is read, so no entity is activated.
+ * <p>An entity registers in the wake-up schedule of its shard before it stores a message, and stays there until the
+ * reply is stored. The schedules therefore list every forwarder with a pending message, regardless of which node or
+ * release wrote it and whether the forwarder is active. This class reads only the store, so it activates no entity.
  */
 public final class UndeliveredMessages {
-    /** Blocking reads that take no fence. */
+    /** Blocking, read-only access to the store that does not take the journal fence. */
     public interface StoreAccess {
         Optional<SelectedSnapshot> snapshot(String persistenceId);
 
-        /** Passes on the payloads of the journal entries above a sequence number. */
+        /** Passes the payloads of all journal entries after the given sequence number to the consumer. */
         void replayAfter(String persistenceId, long sequenceNr, Consumer<Object> payloadConsumer);
 
         Optional<Object> state(String persistenceId);
@@ -44,13 +44,13 @@ public final class UndeliveredMessages {
         storeAccess.snapshot(scheduleId).ifPresent(first -> {
             collectIds.accept(first.snapshot());
             storeAccess.replayAfter(scheduleId, first.metadata().sequenceNr(), collectIds);
-            // A newer snapshot may have replaced entries before they were replayed.
+            // Read the snapshot again, because a newer one may have replaced journal entries before they were replayed.
             storeAccess.snapshot(scheduleId).ifPresent(latest -> collectIds.accept(latest.snapshot()));
         });
         return ids;
     }
 
-    /** Returns the receiver of each message of a forwarder whose answer is not stored yet. */
+    /** Returns the receiver of each of a forwarder's messages whose reply has not been stored yet. */
     public static List<String> findPendingReceivers(StoreAccess storeAccess, String forwarderId) {
         return storeAccess.state(TypeStorage.persistenceIdOf(Forwarder.TYPE_NAME, forwarderId)).stream()
                 .flatMap(stored -> ((StoredState) stored).deliveryState().entries().stream())

@@ -7,16 +7,19 @@ import dev.muster.sharding.codec.TypeCodec;
 import dev.muster.sharding.codec.WireCodec;
 import java.util.Objects;
 
-/** Encodes the values of one type as the states of entities are encoded. Thread safe. */
+/**
+ * Encodes values of one type with the codec that is used for entity states. Cells and replicated data use it. Thread
+ * safe.
+ */
 public final class ValueCodec<T> {
     private final Class<T> type;
     private final String typeName;
     private final TypeCodec codec;
 
     /**
-     * For one type.
+     * Creates a codec for the given type.
      *
-     * @throws IllegalArgumentException if an entity could not store the type
+     * @throws IllegalArgumentException if the type cannot be used as an entity's state
      */
     public ValueCodec(Class<T> type) {
         if (type.isPrimitive()) {
@@ -27,26 +30,29 @@ public final class ValueCodec<T> {
         this.codec = TypeCodec.of(type);
     }
 
-    /** The stable name of the type, with its version if that is not the first. */
+    /** Returns the type's wire name, including its version if that is greater than 1. */
     public String typeName() {
         return typeName;
     }
 
-    /** Fails with {@link UnserializableMessage} if the value could not be read again. */
+    /** Encodes a value and verifies that it can be decoded again. Throws {@link UnserializableMessage} if it cannot. */
     public byte[] encode(T value) {
         byte[] bytes = codec.encode(value).bytes();
         decode(bytes);
         return bytes;
     }
 
-    /** Like {@link #encode}, but equal values give equal bytes, on every node and after a component is added that they leave empty. */
+    /**
+     * Encodes like {@link #encode}, but equal values yield identical bytes on every node, even after a component is
+     * added to the type, as long as the value leaves it empty.
+     */
     public byte[] encodeCanonically(T value) {
         byte[] bytes = CanonicalEncoding.encode(codec, value).bytes();
         decode(bytes);
         return bytes;
     }
 
-    /** Fails with {@link UnserializableMessage} if the bytes are no value of the type. */
+    /** Decodes a value. Throws {@link UnserializableMessage} if the bytes are not a valid encoding of the type. */
     public T decode(byte[] bytes) {
         return type.cast(Objects.requireNonNull(codec.decode(new Cbor(bytes))));
     }

@@ -23,13 +23,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An encoding in which equal values have equal bytes, for values that are identified by their bytes. The ordinary decoder reads it.
+ * An encoding in which equal values have equal bytes, for values that are identified by their bytes. The ordinary
+ * decoder can read it.
  *
- * <p>It differs from the ordinary encoding in three ways. Components and map entries are sorted by name, and the elements of a set by their bytes.
- * A component is left out if it is null, zero, false or empty and the decoder would fill in that same value, so adding such a component to a class
- * does not change the bytes of existing values. Other Kotlin defaults are written, because they may depend on the time or the release.
+ * <p>It differs from the ordinary encoding in three ways. Components and map entries are sorted by name. The elements
+ * of a set are sorted by their bytes. A component is omitted if it is null, zero, false or empty and the decoder would
+ * fill in that same value, so adding such a component to a class does not change the bytes of existing values. Other
+ * Kotlin defaults are written, because they may depend on the time or the release.
  *
- * <p>Stored elements depend on these rules, so they must never change.
+ * <p>Stored elements of replicated data depend on these rules, so they must never change.
  */
 public final class CanonicalEncoding {
     private static final String TYPE_PROPERTY = "@type";
@@ -56,7 +58,10 @@ public final class CanonicalEncoding {
         return bytes.toByteArray();
     }
 
-    /** States the size of every container. Whether a tree does that by itself depends on the application's version of Jackson. */
+    /**
+     * Writes every object and array with an explicit size. Whether Jackson does that for a tree depends on the Jackson
+     * version that the application uses.
+     */
     private static void write(JsonNode node, JsonGenerator out) throws IOException {
         if (node.isObject()) {
             out.writeStartObject(node, node.size());
@@ -95,7 +100,7 @@ public final class CanonicalEncoding {
         } else if (value instanceof Collection<?> elements) {
             return normalizeElements(elements, encoded);
         }
-        // Last, because Kotlin's empty collections are objects and so are record-like, too.
+        // This test comes last because Kotlin's empty collections are Kotlin objects, and so are record-like too.
         return Component.isRecordLike(value.getClass()) ? normalizeRecord(value, encoded) : encoded;
     }
 
@@ -136,7 +141,7 @@ public final class CanonicalEncoding {
         return result.setAll(retained);
     }
 
-    /** Whether the decoder gives a component this value when it is missing. */
+    /** Returns whether the decoder would fill in {@code value} if the component at {@code index} were missing. */
     private static boolean isDecoderDefault(Object record, int index, @Nullable Object value, JsonNode encoded) {
         Class<?> type = record.getClass();
         List<Component> components = Component.listOf(type);

@@ -2,9 +2,8 @@ package dev.muster.sharding.codec;
 
 import java.util.Arrays;
 
-/** One encoded value. Whoever makes it gives the array away. */
+/** The CBOR bytes of one encoded value. The constructor takes ownership of the array without copying it. */
 public final class Cbor {
-    /** No bytes at all. */
     public static final Cbor EMPTY = new Cbor(new byte[0]);
 
     private final byte[] bytes;
@@ -13,12 +12,11 @@ public final class Cbor {
         this.bytes = bytes;
     }
 
-    /** The bytes themselves, not a copy; not to be changed. */
+    /** Returns the backing array, which the caller must not modify. */
     public byte[] bytes() {
         return bytes;
     }
 
-    /** How many bytes it has. */
     public int size() {
         return bytes.length;
     }

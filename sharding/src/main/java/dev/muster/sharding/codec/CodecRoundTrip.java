@@ -3,11 +3,14 @@ package dev.muster.sharding.codec;
 import com.fasterxml.jackson.databind.JavaType;
 import org.jspecify.annotations.Nullable;
 
-/** Requests and replies of an entity type whose handlers are not at hand, through the real encoding and back. */
+/**
+ * Encodes requests and replies with the real codec and decodes them again, so that test kits apply the same checks as a
+ * node. Some overloads need only the entity's class, for types whose handlers are not available.
+ */
 public final class CodecRoundTrip {
     private CodecRoundTrip() {}
 
-    /** The request as an entity of a type would receive it. */
+    /** Returns the request as an entity of the given class would receive it. */
     public static Object roundTripRequest(Class<?> entityClass, Object request) {
         JavaType type = RequestTypes.resolveRequestType(request.getClass(), entityClass);
         String description = WireNames.displayName(request.getClass());
@@ -18,7 +21,6 @@ public final class CodecRoundTrip {
         return received;
     }
 
-    /** The request as it would travel. */
     public static EncodedValue encodeRequest(Class<?> entityClass, Object request) {
         Class<?> type = request.getClass();
         TypeCodec codec =
@@ -26,21 +28,21 @@ public final class CodecRoundTrip {
         return new EncodedValue(RequestTypes.wireName(type), codec.encode(request));
     }
 
-    /** The same for an entity whose protocol is known. */
+    /** Returns the request as an entity with the given protocol would receive it. */
     public static Object roundTripRequest(TypeProtocol protocol, Object request) {
         EncodedValue encoded = protocol.encodeRequest(request);
         MessageLimit.requireFitsConfiguredLimit(WireNames.displayName(request.getClass()), encoded.cbor());
         return protocol.decodeRequest(encoded);
     }
 
-    /** The reply of such an entity as its sender would receive it. */
+    /** Returns the reply as the caller of an entity with the given protocol would receive it. */
     public static @Nullable Object roundTripReply(TypeProtocol protocol, Class<?> request, @Nullable Object reply) {
         Cbor encoded = protocol.encodeReply(request, reply);
         MessageLimit.requireFitsConfiguredLimit("the reply to " + WireNames.displayName(request), encoded);
         return protocol.decodeReply(request, encoded);
     }
 
-    /** The reply to a request as its sender would receive it. */
+    /** Returns the reply as the caller would receive it, using the reply type that the request class declares. */
     public static @Nullable Object roundTripReply(Class<?> request, @Nullable Object reply) {
         JavaType type = RequestTypes.resolveReplyType(WireCodec.typeFactory().constructType(request));
         return roundTrip(type, reply, "the reply to " + WireNames.displayName(request));

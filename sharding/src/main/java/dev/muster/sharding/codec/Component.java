@@ -15,11 +15,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One part of a record-like class: a component of a Java record, or a constructor property of a Kotlin data class. A Kotlin object is record-like
- * and has no components.
+ * One serialized field of a record-like class: a component of a Java record, or a constructor property of a Kotlin data
+ * class. A Kotlin object is record-like and has no components.
  *
- * @param accessor the accessor of a record component; null in Kotlin, where the field is read
- * @param explicitName the name that {@link Wire} gives it; empty if there is none
+ * @param accessor the accessor of a record component; null for Kotlin, where the field is read directly
+ * @param explicitName the name given with {@link Wire}; empty if there is none
  */
 record Component(Field field, @Nullable Method accessor, String explicitName, Presence presence) {
     private static final ClassValue<List<Component>> CACHE = new ClassValue<>() {
@@ -31,9 +31,12 @@ record Component(Field field, @Nullable Method accessor, String explicitName, Pr
         }
     };
 
-    /** How a component deals with a missing value. The suffix follows its type in a line of the protocol. */
+    /** How a component treats a missing value. The suffix is appended to the component's type in a protocol line. */
     enum Presence {
-        /** A Java component, or a non-null Kotlin property with a default: it reads a missing value, and is not declared to write null. */
+        /**
+         * A Java component, or a non-null Kotlin property with a default. It accepts a missing value and is not
+         * declared nullable.
+         */
         LENIENT(""),
         /** A nullable Kotlin property. */
         NULLABLE("?"),
@@ -51,16 +54,16 @@ record Component(Field field, @Nullable Method accessor, String explicitName, Pr
         }
     }
 
-    /** Whether a class is a record, a Kotlin data class or a Kotlin object. */
+    /** Returns whether a class is a record, a Kotlin data class or a Kotlin object. */
     static boolean isRecordLike(Class<?> type) {
         Kind kind = KotlinMetadata.of(type).kind();
         return type.isRecord() || kind == Kind.DATA_CLASS || kind == Kind.OBJECT;
     }
 
     /**
-     * The components of a record-like class, in the order of their declaration.
+     * Returns the components of a record-like class in declaration order.
      *
-     * @throws IllegalArgumentException if a Kotlin class has state outside of them
+     * @throws IllegalArgumentException if a Kotlin class has state outside its constructor properties
      */
     static List<Component> listOf(Class<?> type) {
         return CACHE.get(type);
@@ -70,7 +73,7 @@ record Component(Field field, @Nullable Method accessor, String explicitName, Pr
         return field.getName();
     }
 
-    /** Its type, with the type arguments of {@code owner} filled in. */
+    /** Returns the component's type, with the type arguments of {@code owner} filled in. */
     JavaType resolveType(JavaType owner) {
         return WireCodec.typeFactory().resolveMemberType(field.getGenericType(), owner.getBindings());
     }
@@ -91,8 +94,9 @@ record Component(Field field, @Nullable Method accessor, String explicitName, Pr
     }
 
     /**
-     * The name that {@link Wire} states at a parameter of the constructor with these parameter types. Kotlin puts annotations on a synthetic
-     * copy of the constructor, with one more parameter, if a property has a value class.
+     * Returns the {@link Wire} name on a parameter of the constructor with these parameter types, or an empty string if
+     * there is none. If a property's type is a value class, Kotlin puts the annotations on a synthetic copy of the
+     * constructor that has one extra parameter.
      */
     static String findExplicitName(Class<?> type, Class<?>[] parameterTypes, int index) {
         for (Constructor<?> constructor : type.getDeclaredConstructors()) {

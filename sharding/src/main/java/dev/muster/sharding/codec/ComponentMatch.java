@@ -7,13 +7,16 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.Set;
 
-/** How the components of a stored value, and of all records in it, compare with those of the type that it is to be read as. */
+/**
+ * How the components of a stored value, including those of nested records, match the type that it will be decoded as.
+ * The constants are ordered from best to worst.
+ */
 enum ComponentMatch {
-    /** Those that the type has, and no others. */
+    /** The value has exactly the components of the type. */
     EXACT,
-    /** Those that the type has, and others. */
+    /** The value has all components of the type, and additional ones. */
     EXTRA,
-    /** Not all that the type has. */
+    /** The value lacks at least one component of the type. */
     MISSING;
 
     private static final String TYPE_PROPERTY = "@type";

@@ -1,4 +1,4 @@
 package dev.muster.sharding.codec;
 
-/** A request or event on the wire or in the store: the wire name of its type, and its value. */
+/** A request, event or state as it is sent or stored: the wire name of its type and its CBOR bytes. */
 public record EncodedValue(String name, Cbor cbor) {}

@@ -1,4 +1,7 @@
 package dev.muster.sharding.codec;
 
-/** What this module sends over the network and stores: what its serializer knows. */
+/**
+ * Marker interface for the messages and stored records that the sharding serializer handles. The serialization binding
+ * in {@code reference.conf} refers to it by name.
+ */
 public interface Envelope {}

@@ -17,8 +17,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Reads a number only as a type that can hold it, as a component may have had another type when it was stored: 3.0 becomes a {@code long}, 2.75
- * does not. Jackson alone would read 2.
+ * Decodes a number only if the target type can represent it exactly, because a component may have had another type when
+ * it was stored. For example, 3.0 is accepted as a {@code long}, but 2.75 is rejected, where Jackson would silently
+ * read 2.
  */
 final class ExactNumberDeserializer extends DelegatingDeserializer {
     private static final long serialVersionUID = 1L;
@@ -33,7 +34,7 @@ final class ExactNumberDeserializer extends DelegatingDeserializer {
             long.class,
             Long.class,
             BigInteger.class);
-    /** Jackson reads 200 as one, too. */
+    /** Bytes need an extra check because Jackson also accepts unsigned values such as 200. */
     private static final Set<Class<?>> BYTE_TYPES = Set.of(byte.class, Byte.class);
 
     private static final List<Class<?>> NON_INTEGRAL_TYPES =
@@ -55,7 +56,7 @@ final class ExactNumberDeserializer extends DelegatingDeserializer {
         NON_INTEGRAL_TYPES.forEach(type -> register(module, type));
     }
 
-    @SuppressWarnings("unchecked") // the deserializer that Jackson has for the type
+    @SuppressWarnings("unchecked") // Jackson returned this deserializer for the type
     private static <T> void register(SimpleModule module, Class<T> type) {
         JsonDeserializer<?> delegate = Objects.requireNonNull(NumberDeserializers.find(type, type.getName()));
         module.addDeserializer(type, (JsonDeserializer<? extends T>)
@@ -94,7 +95,7 @@ final class ExactNumberDeserializer extends DelegatingDeserializer {
         }
     }
 
-    /** Whether both are written alike: 0.1 is the same as a {@code float} and as a {@code double}. */
+    /** Compares the values by their decimal text, so 0.1 as a {@code float} equals 0.1 as a {@code double}. */
     private static boolean isSameValue(Number stored, Object decoded) {
         if (decoded instanceof Double && (stored instanceof Double || stored instanceof Float)) {
             return true;

@@ -18,7 +18,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A Kotlin data class or object: checks that its constructor properties are all of its state, and creates instances from them. Thread safe. */
+/**
+ * Reflective access to a Kotlin data class or object. It verifies that the constructor properties hold all of the
+ * class's state, and creates instances from them. Thread safe.
+ */
 final class KotlinClass {
     private static final String CONSTRUCTOR_MARKER = "kotlin.jvm.internal.DefaultConstructorMarker";
 
@@ -41,7 +44,10 @@ final class KotlinClass {
     private final @Nullable Field instance;
 
     private final @Nullable Constructor<?> primaryConstructor;
-    /** The synthetic constructor that evaluates defaults. After the parameters it takes bit masks of the omitted ones, and a marker. */
+    /**
+     * The synthetic constructor that evaluates default arguments. After the regular parameters, it takes bit masks of
+     * the omitted ones and a marker.
+     */
     private final @Nullable Constructor<?> defaultsConstructor;
 
     private KotlinClass(Class<?> type) throws ReflectiveOperationException {
@@ -78,7 +84,7 @@ final class KotlinClass {
     }
 
     /**
-     * The description of a data class or object.
+     * Returns the cached description of a data class or object.
      *
      * @throws IllegalArgumentException if encoding an instance would lose some of its state
      */
@@ -165,7 +171,8 @@ final class KotlinClass {
         for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
             for (Field field : owner.getDeclaredFields()) {
                 int modifiers = field.getModifiers();
-                // The properties of an object are static fields, and its constants are the same wherever it is decoded.
+                // The properties of an object are static fields. Final ones are not state, because they are the same on
+                // every node.
                 boolean isState = isObject
                         ? !Modifier.isFinal(modifiers) && (owner == type || !Modifier.isStatic(modifiers))
                         : !Modifier.isStatic(modifiers) && !names.contains(field.getName());

@@ -20,15 +20,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes a Kotlin data class or object. A missing property takes its default, or else null if it is nullable. A stored null counts as missing
- * for a non-null property.
+ * Decodes a Kotlin data class or object. A missing property takes its default, or else null if it is nullable. A stored
+ * null counts as missing for a non-null property.
  */
 final class KotlinClassDeserializer extends JsonDeserializer<Object> implements ResolvableDeserializer {
     private final JavaType type;
     private final KotlinClass kotlinClass;
     private final List<Component> components;
     private final Map<String, Integer> indexByName = new HashMap<>();
-    /** Filled by {@link #resolve}, which Jackson calls before it shares this reader. */
+    /**
+     * One for each component. Filled by {@link #resolve}, which Jackson calls before it shares this deserializer
+     * between threads.
+     */
     private final List<JsonDeserializer<Object>> deserializers = new ArrayList<>();
 
     KotlinClassDeserializer(JavaType type) {
@@ -63,7 +66,7 @@ final class KotlinClassDeserializer extends JsonDeserializer<Object> implements 
 
     @Override
     public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
-        // For a member of a sealed family, the parser is already past the type property.
+        // For a subtype of a sealed type, the parser is already past the type property.
         JsonToken token = in.isExpectedStartObjectToken() ? in.nextToken() : in.currentToken();
         if (token != JsonToken.FIELD_NAME && token != JsonToken.END_OBJECT) {
             return context.handleUnexpectedToken(type, in);
@@ -88,7 +91,10 @@ final class KotlinClassDeserializer extends JsonDeserializer<Object> implements 
         return createInstance(arguments, missing, in, context);
     }
 
-    /** Whether a stored null is a value of the property: null itself, an empty {@code Optional} or {@code Unit}. */
+    /**
+     * Returns whether a stored null is a valid value of the property: null itself, an empty {@code Optional} or
+     * {@code Unit}.
+     */
     private static boolean acceptsNull(Component component) {
         return component.presence() == Presence.NULLABLE
                 || OptionalModule.isOptional(component.field().getType());

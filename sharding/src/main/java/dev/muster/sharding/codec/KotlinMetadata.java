@@ -13,14 +13,17 @@ import org.apache.pekko.protobufv3.internal.CodedInputStream;
 import org.apache.pekko.protobufv3.internal.UnknownFieldSet;
 
 /**
- * The facts about a Kotlin class that Java reflection does not have, read from its {@code kotlin.Metadata} annotation without a Kotlin library.
+ * The information about a Kotlin class that Java reflection lacks, parsed from its {@code kotlin.Metadata} annotation
+ * without a Kotlin library.
  *
- * <p>The annotation's {@code d1} holds two Protocol Buffers messages, one byte per character: a length-prefixed description of the string
- * table, and the class. Names are indexes into {@code d2}. The field numbers and flags below are those of {@code metadata.proto} in the Kotlin
- * compiler. They are stable, because every compiler reads the libraries that earlier ones built.
+ * <p>The annotation's {@code d1} holds two Protocol Buffers messages, one byte per character: a length-prefixed
+ * description of the string table, and the class. Names are indexes into {@code d2}. The field numbers and flags below
+ * come from {@code metadata.proto} in the Kotlin compiler. They are stable, because every compiler must read libraries
+ * that earlier compilers built.
  *
- * @param parameters those of the primary constructor
- * @param sealedSubclasses binary names; the JVM's own list exists only in classes compiled for Java 17 or later
+ * @param parameters the parameters of the primary constructor
+ * @param sealedSubclasses the binary names of the subclasses; the JVM's own list exists only in classes compiled for
+ *     Java 17 or later
  */
 record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealedSubclasses) {
     private static final int CLASS_FLAGS = 1;
@@ -169,7 +172,10 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
         return path.replace('.', '$').replace('/', '.');
     }
 
-    /** An absent field reads as 0. Flags that are absent have a default, but it sets none of the bits used here. */
+    /**
+     * Returns 0 for an absent field. Absent flags have a default value, but it sets none of the bits that are used
+     * here.
+     */
     private static int readIntField(UnknownFieldSet message, int field) {
         List<Long> values = message.getField(field).getVarintList();
         return values.isEmpty() ? 0 : values.get(0).intValue();

@@ -19,8 +19,9 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Teaches Jackson {@code Unit} and value classes, and how to read data classes and objects. Jackson writes those two itself, from the fields that
- * {@link WireCodec} names, so a data class has the same bytes as the record with the same components.
+ * The Jackson module that supports Kotlin's {@code Unit} and value classes, and decodes data classes and objects.
+ * Jackson encodes data classes and objects itself, from the fields that {@link WireCodec} selects, so a data class has
+ * the same bytes as a record with the same components.
  */
 final class KotlinModule extends SimpleModule {
     private static final long serialVersionUID = 1L;

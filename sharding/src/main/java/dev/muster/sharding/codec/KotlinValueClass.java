@@ -9,8 +9,9 @@ import java.lang.reflect.InaccessibleObjectException;
 import java.util.List;
 
 /**
- * A {@code @JvmInline value class}, which is encoded as the value that it wraps. The compiler already inlines it into most properties; this class
- * handles the boxed form, as in a list, a map key or a reply. Neither form runs the {@code init} block again when it is decoded.
+ * Reflective access to a Kotlin {@code @JvmInline value class}, which is encoded as the value that it wraps. The
+ * compiler already inlines the value into most properties. This class handles the boxed form, which occurs in lists,
+ * map keys and replies. Decoding does not run the {@code init} block in either form.
  */
 record KotlinValueClass(Field valueField, Constructor<?> boxConstructor) {
     private static final ClassValue<KotlinValueClass> CACHE = new ClassValue<>() {
@@ -38,7 +39,7 @@ record KotlinValueClass(Field valueField, Constructor<?> boxConstructor) {
         return CACHE.get(type);
     }
 
-    /** Refuses a value class whose wrapped value alone would be ambiguous or misleading. */
+    /** Rejects a value class whose wrapped value alone would be ambiguous or misleading. */
     static void requireSupported(Class<?> type, String location) {
         String messagePrefix = location + " cannot be serialized: it is or contains " + type.getName();
         if (type.getName().startsWith("kotlin.")) {

@@ -5,20 +5,21 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.UnserializableMessage;
 
 /**
- * How many bytes a request or a reply may have when it is encoded, on its way to any node or in a test.
+ * The maximum encoded size of a request or reply. It applies to local and remote messages, and in tests.
  *
- * @param bytes from 64 KiB to 16 MiB, unless it is that of a node of a former release
- * @param origin whose limit it is, as the end of a sentence
+ * @param bytes from 64 KiB to 16 MiB, except for a node on an older version of Muster, which is limited by its frame
+ *     size
+ * @param origin where the limit comes from, phrased as the end of the error message
  */
 public record MessageLimit(int bytes, String origin) {
     private static final String CONFIG_KEY = "muster.largest-message";
-    /** The smallest that can be set. */
+    /** The lowest limit that can be configured. */
     static final int MIN_BYTES = 64 << 10;
 
     /**
-     * That of a node with a configuration.
+     * Reads this node's limit from {@code muster.largest-message}.
      *
-     * @throws IllegalArgumentException when it is out of range
+     * @throws IllegalArgumentException if the setting is out of range
      */
     public static MessageLimit fromConfig(Config config) {
         long bytes = config.getBytes(CONFIG_KEY);
@@ -29,27 +30,31 @@ public record MessageLimit(int bytes, String origin) {
         return new MessageLimit((int) bytes, "of " + CONFIG_KEY);
     }
 
-    /** That of another node, which says {@code bytes}. */
+    /** Returns the limit that a remote node advertises. */
     public static MessageLimit ofRemoteNode(String address, int bytes) {
         return new MessageLimit(bytes, "of " + CONFIG_KEY + " on " + address);
     }
 
-    /** That of another node, which says none, as it takes no more than a frame holds. */
+    /**
+     * Returns the limit of a node on an older version of Muster, which advertises none and accepts only what fits in
+     * one frame.
+     */
     static MessageLimit ofLegacyNode(String address, int bytes) {
         return new MessageLimit(bytes, "that " + address + " takes, as it is of a former release");
     }
 
-    /** Checks a message where no node runs, against the limit that one would have here. */
+    /** Checks a message against the limit in the default configuration, for tests that run without a node. */
     static void requireFitsConfiguredLimit(String description, Cbor encoded) {
-        if (encoded.size() > MIN_BYTES) { // which spares most tests to read the configuration
+        if (encoded.size() > MIN_BYTES) { // saves most tests from loading the configuration
             fromConfig(ConfigFactory.load()).requireFits(description, encoded);
         }
     }
 
     /**
-     * Checks a message; {@code description} names it in the failure.
+     * Checks the size of an encoded message.
      *
-     * @throws UnserializableMessage when it is too large
+     * @param description identifies the message in the exception
+     * @throws UnserializableMessage if the message is too large
      */
     public void requireFits(String description, Cbor encoded) {
         if (encoded.size() > bytes) {

@@ -35,7 +35,10 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** An {@code Optional} travels as its value, or as null: so a component may become one, or cease to be, from one release to the next. */
+/**
+ * The Jackson module that encodes an {@code Optional} as its value, or as null if it is empty. A component can
+ * therefore change to or from {@code Optional} between releases.
+ */
 final class OptionalModule extends SimpleModule {
     private static final long serialVersionUID = 1L;
 
@@ -65,7 +68,9 @@ final class OptionalModule extends SimpleModule {
         return type == Optional.class || BOXED_TYPES.containsKey(type);
     }
 
-    /** What a type travels as, if it is one; otherwise null. */
+    /**
+     * Returns the type of the value in an {@code Optional} or one of its primitive variants; null for any other type.
+     */
     static @Nullable JavaType valueTypeOf(JavaType type) {
         Class<?> number = BOXED_TYPES.get(type.getRawClass());
         if (number != null) {

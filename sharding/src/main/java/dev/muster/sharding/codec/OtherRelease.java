@@ -7,13 +7,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A release that serves beside this one, or that may come back, and so has to read the requests and replies that this node stores.
+ * Another release that is running in the cluster or may be rolled back to, and so must be able to read the requests and
+ * replies that this node stores.
  *
- * <p>Most requests are the same in both releases, which the protocols alone show. A value is inspected only where they differ, so a request
- * with a new component can be stored as long as that component is empty.
+ * <p>Most requests are identical in both releases, which a comparison of the schemas shows. A value is inspected only
+ * if the schemas differ, so a request with a new component can be stored as long as that component is empty.
  *
- * @param localSchemas the stored entity types of this release, by name
- * @param otherSchemas the stored entity types of the other release, by name
+ * @param localSchemas the schemas of this release's persistent entity types, by name
+ * @param otherSchemas the schemas of the other release's persistent entity types, by name
  */
 public record OtherRelease(Map<String, EntitySchema> localSchemas, Map<String, EntitySchema> otherSchemas) {
     public OtherRelease {
@@ -22,14 +23,14 @@ public record OtherRelease(Map<String, EntitySchema> localSchemas, Map<String, E
     }
 
     /**
-     * What keeps the other release from delivering a message or reminder; empty if it can deliver it.
+     * Describes what would prevent the other release from delivering a message or reminder; empty if it can deliver it.
      *
      * @param senderType the type of the entity that stores the request
      */
     Optional<String> findUnreadableInRequest(String senderType, String receiverType, EncodedValue request) {
         EntitySchema reader = otherSchemas.get(receiverType);
         if (reader == null) {
-            // If it hosts neither type, it never sees the request.
+            // If the other release hosts neither type, it never reads the request.
             return otherSchemas.containsKey(senderType)
                     ? Optional.of("a message to the entity type " + receiverType)
                     : Optional.empty();
@@ -42,7 +43,7 @@ public record OtherRelease(Map<String, EntitySchema> localSchemas, Map<String, E
                                 WireCodec.readTree(request.cbor().bytes()));
     }
 
-    /** The part of a stored reply that the other release cannot decode; empty if there is none. */
+    /** Describes the part of a stored reply that the other release cannot decode; empty if there is none. */
     Optional<String> findUnreadableInReply(String entityType, String requestName, Cbor reply) {
         EntitySchema reader = otherSchemas.get(entityType);
         return reader == null || compareWith(reader).canReadEveryReplyValue(requestName)

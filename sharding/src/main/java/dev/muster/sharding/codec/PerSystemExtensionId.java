@@ -5,7 +5,7 @@ import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
-/** Makes one of something for each actor system, when it is first asked for. */
+/** A Pekko extension id that lazily creates one instance per actor system with a factory function. */
 public final class PerSystemExtensionId<T extends Extension> extends AbstractExtensionId<T> {
     private final Function<ExtendedActorSystem, T> factory;
 

@@ -12,15 +12,19 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Components of a stored state that another release knows and this one does not. While both serve, they go back into each state that this node stores
- * in its place; otherwise the other release would find them gone. Immutable.
+ * The components of a stored state that another release wrote and this release does not have. During a rollout, they
+ * are merged into each state that this node stores in its place, so that the other release does not lose them.
+ * Immutable.
  */
 public final class PreservedComponents {
-    /** Of a state that this release knows as a whole. */
+    /** The instance for a state without unknown components. */
     public static final PreservedComponents NONE = new PreservedComponents(Collections.emptyMap(), null);
 
     private final Map<String, JsonNode> components;
-    /** What is unknown within a component: it has no place in another value of that. */
+    /**
+     * Describes an unknown component that is nested inside a known one; null if there is none. It cannot be preserved,
+     * because there is no way to match it to a place in the new value.
+     */
     private final @Nullable String nestedUnknown;
 
     private PreservedComponents(Map<String, JsonNode> components, @Nullable String nestedUnknown) {
@@ -28,7 +32,7 @@ public final class PreservedComponents {
         this.nestedUnknown = nestedUnknown;
     }
 
-    /** Those of a state that is to be read as {@code type}. */
+    /** Extracts the components of a stored state that {@code type} does not declare. */
     static PreservedComponents extract(JavaType type, EncodedValue stored) {
         if (!Component.isRecordLike(type.getRawClass())
                 || !(WireCodec.readTree(stored.cbor().bytes()) instanceof ObjectNode state)) {
@@ -55,14 +59,14 @@ public final class PreservedComponents {
         } catch (ReleaseMismatchException unknown) {
             return unknown.getMessage();
         } catch (UnserializableMessage unreadable) {
-            return null; // which the entity finds out itself
+            return null; // the entity reports this when it decodes the state
         }
     }
 
     /**
-     * The state that is to be stored, with them.
+     * Returns the new state with the preserved components added.
      *
-     * @throws ReleaseMismatchException when something would be lost
+     * @throws ReleaseMismatchException if storing the state would lose an unknown nested component
      */
     public EncodedValue mergeInto(EncodedValue newState) {
         if (nestedUnknown != null) {

@@ -8,7 +8,10 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;
 import org.jspecify.annotations.Nullable;
 
-/** The protocols of the entity types of one actor system, by name, and how large a message may be. Thread safe. */
+/**
+ * The registry of an actor system's entity type protocols, with their rollout guards and the message size limit. Thread
+ * safe.
+ */
 public final class ProtocolRegistry implements Extension {
     private static final PerSystemExtensionId<ProtocolRegistry> ID = new PerSystemExtensionId<>(
             system -> new ProtocolRegistry(system.settings().config()));
@@ -18,7 +21,7 @@ public final class ProtocolRegistry implements Extension {
     private final Map<String, TypeProtocol> byName = new ConcurrentHashMap<>();
     private final Map<String, RolloutGuard> rollouts = new ConcurrentHashMap<>();
     private final MessageLimit limit;
-    /** What fits a frame, for nodes that take messages in one piece only. */
+    /** The largest message that fits in one frame, which is the limit of nodes that cannot receive chunked messages. */
     private final int maxUnchunkedBytes;
 
     private ProtocolRegistry(Config config) {
@@ -28,45 +31,46 @@ public final class ProtocolRegistry implements Extension {
                 Math.max(FRAME_RESERVE_BYTES, Math.min(frameBytes, WireCodec.MAX_VALUE_BYTES) - FRAME_RESERVE_BYTES);
     }
 
-    /** Those of an actor system. */
     public static ProtocolRegistry of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }
 
-    /** Adds a type of this node. */
     public void register(TypeProtocol protocol) {
         byName.put(protocol.name(), protocol);
     }
 
-    /** The protocol of a type; null when this node does not know it. */
+    /** Returns the protocol of an entity type, or null if the type is not registered on this node. */
     @Nullable
     public TypeProtocol find(String typeName) {
         return byName.get(typeName);
     }
 
-    /** Those of all types of this node. */
     public Collection<TypeProtocol> all() {
         return byName.values();
     }
 
-    /** Whether another release serves a type, too. */
+    /** Returns the rollout guard of an entity type, and creates it on first use. */
     public RolloutGuard rollout(String typeName) {
         return rollouts.computeIfAbsent(typeName, name -> new RolloutGuard());
     }
 
-    /** How large a request or a reply may be. */
+    /** Returns this node's size limit for requests and replies. */
     public MessageLimit messageLimit() {
         return limit;
     }
 
-    /** How large one may be that goes to a node, which says that it takes {@code advertisedBytes} bytes, or 0 when it does not say it. */
+    /**
+     * Returns the size limit for messages to a remote node.
+     *
+     * @param advertisedBytes the limit that the node advertises, or 0 if it advertises none
+     */
     public MessageLimit remoteLimit(String address, int advertisedBytes) {
         return advertisedBytes > 0
                 ? MessageLimit.ofRemoteNode(address, advertisedBytes)
                 : MessageLimit.ofLegacyNode(address, maxUnchunkedBytes);
     }
 
-    /** Whether no node has a limit that a message exceeds. */
+    /** Returns whether a message is within the lowest limit that any node can have. */
     public boolean fitsEveryNodeLimit(Cbor encoded) {
         return encoded.size() <= Math.min(MessageLimit.MIN_BYTES, maxUnchunkedBytes);
     }

@@ -1,18 +1,18 @@
 package dev.muster.sharding.codec;
 
 /**
- * This release of the application cannot do something yet that another one can: read a request, or store what all members can read. Nothing was
- * done. Whoever asked does so again, as the other release may have taken over by then.
+ * Thrown when an operation is not possible during a rolling release: this release cannot read a request, or it would
+ * store data that some members cannot read. The operation had no effect. The caller retries, because the entity may
+ * have moved to the other release or the rollout may be over by then.
  */
 public final class ReleaseMismatchException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** With a clause without full stop that says what cannot be done. */
+    /** Creates the exception. The message describes what is not possible, as a clause without a final period. */
     public ReleaseMismatchException(String message) {
         super(message);
     }
 
-    /** With the cause. */
     public ReleaseMismatchException(String message, Throwable cause) {
         super(message, cause);
     }

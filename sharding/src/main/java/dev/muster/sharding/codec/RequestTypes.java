@@ -17,7 +17,10 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The requests of one entity type and their replies, as its class declares them. Immutable once its {@link TypeProtocol} is made. */
+/**
+ * The request types of one entity type and their reply types, as the entity's class declares them. Effectively
+ * immutable once the owning {@link TypeProtocol} has been constructed.
+ */
 final class RequestTypes {
     private final Class<?> entityClass;
     private final String entityName;
@@ -26,11 +29,11 @@ final class RequestTypes {
     private final Map<Class<?>, Downcast> downcasts = new HashMap<>();
 
     /**
-     * One form of a request.
+     * One version of a request, with the codecs for the request and its reply.
      *
-     * @param name its wire name; from the second version on it includes the version, as in {@code Add@2}
-     * @param type the class whose handler gets it, which for an earlier form is the result of the upcast
-     * @param upcast null for a form that has its own handler
+     * @param name the wire name; from version 2 on it includes the version, as in {@code Add@2}
+     * @param type the class whose handler receives the request; for a legacy version, the result type of the upcast
+     * @param upcast null for a version that has its own handler
      */
     record RequestType(
             String name,
@@ -39,19 +42,19 @@ final class RequestTypes {
             TypeCodec reply,
             @Nullable Function<Object, Object> upcast) {}
 
-    /** Fails unless each request that the class declares is handled or upcast. */
+    /** Creates an empty table, and verifies that every request that the class declares has a handler or an upcast. */
     RequestTypes(Class<?> entityClass, Set<Class<?>> handled, Set<Class<?>> upcast) {
         this.entityClass = entityClass;
         this.entityName = WireNames.nameOf(entityClass);
         requireAllHandled(entityClass, handled, upcast);
     }
 
-    /** The name under which a request is sent and stored. */
+    /** Returns the name under which a request is sent and stored, including its version. */
     static String wireName(Class<?> request) {
         return VersionedCodec.versionedName(WireNames.nameOf(request), WireNames.versionOf(request));
     }
 
-    /** Checks a request, and returns its line of the protocol. */
+    /** Validates and registers a request, and returns its protocol line. */
     String add(Class<?> request, SchemaDescriber describer) {
         JavaType type = resolveRequestType(request, entityClass);
         if (!Component.isRecordLike(request)
@@ -74,7 +77,10 @@ final class RequestTypes {
         return entityName + " request " + describe(requestType, location, describer);
     }
 
-    /** Checks an earlier form of a request that was {@linkplain #add added}, and returns its line of the protocol. */
+    /**
+     * Validates and registers a legacy version of a request that has already been {@linkplain #add added}, and returns
+     * its protocol line.
+     */
     String addLegacy(Class<?> legacy, RequestUpcast upcast, SchemaDescriber describer) {
         String location = WireNames.displayName(legacy);
         if (!Component.isRecordLike(legacy) || legacy.getTypeParameters().length > 0) {
@@ -94,7 +100,7 @@ final class RequestTypes {
         return entityName + " earlier request " + describe(requestType, location, describer);
     }
 
-    /** Checks and adds a downcast to a form that was {@linkplain #addLegacy added}. */
+    /** Validates and registers a downcast to a legacy version that has already been {@linkplain #addLegacy added}. */
     void addDowncast(Class<?> current, Downcast downcast) {
         RequestType legacy = byName.get(wireName(downcast.legacy()));
         if (legacy == null
@@ -107,7 +113,7 @@ final class RequestTypes {
         downcasts.put(current, downcast);
     }
 
-    /** Encodes a request in its earlier form; null if it has no downcast. */
+    /** Downcasts a request and encodes the result; returns null if the request has no downcast. */
     @Nullable
     EncodedValue encodeDowncast(Object request) {
         Downcast downcast = downcasts.get(request.getClass());
@@ -123,7 +129,7 @@ final class RequestTypes {
         return new EncodedValue(legacy.name(), legacy.request().encode(value));
     }
 
-    /** The wire names of all forms that reach the handler of a class. */
+    /** Returns the wire names of all versions that are dispatched to the handler of a request class. */
     List<String> wireNamesOf(Class<?> request) {
         return byName.values().stream()
                 .filter(requestType -> requestType.type() == request)
@@ -138,7 +144,6 @@ final class RequestTypes {
                 + describer.describe(requestType.reply().type(), "the reply to " + location);
     }
 
-    /** The request of that class. */
     RequestType getByClass(Class<?> request) {
         RequestType requestType = byClass.get(request);
         if (requestType == null) {
@@ -147,7 +152,11 @@ final class RequestTypes {
         return requestType;
     }
 
-    /** The request that has come; fails with {@link ReleaseMismatchException} when this release does not know it. */
+    /**
+     * Looks up the type of a received request.
+     *
+     * @throws ReleaseMismatchException if this release does not have the request
+     */
     RequestType getByWireName(EncodedValue encoded) {
         RequestType requestType = byName.get(encoded.name());
         if (requestType == null) {
@@ -156,7 +165,6 @@ final class RequestTypes {
         return requestType;
     }
 
-    /** The reply type that a request declares. */
     static JavaType resolveReplyType(JavaType request) {
         JavaType[] arguments = request.findTypeParameters(Request.class);
         if (arguments.length < 2) {
@@ -166,7 +174,10 @@ final class RequestTypes {
         return arguments[1];
     }
 
-    /** The type of a request to an entity. One that a generic class of entities declares may have the type parameters of that class. */
+    /**
+     * Resolves the generic type of a request. A request that is nested in a generic entity class may have the same type
+     * parameters as that class.
+     */
     static JavaType resolveRequestType(Class<?> request, Class<?> entityClass) {
         int parameters = request.getTypeParameters().length;
         Class<?> outer = request.getEnclosingClass();
@@ -202,7 +213,10 @@ final class RequestTypes {
         }
     }
 
-    /** The sealed interfaces of the handled requests, and the requests declared inside the entity's class. */
+    /**
+     * Finds the sealed supertypes of the handled requests, and the requests that are declared inside the entity's
+     * class.
+     */
     private static Set<Class<?>> findDeclaredRequestTypes(Class<?> entityClass, Set<Class<?>> handled) {
         Set<Class<?>> found = new LinkedHashSet<>();
         for (Class<?> type = entityClass; type != Entity.class && type != null; type = type.getSuperclass()) {

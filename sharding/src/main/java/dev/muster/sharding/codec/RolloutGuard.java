@@ -10,7 +10,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether another release of the application serves an entity type beside this one. While it does, whatever is stored must be readable by both.
+ * Ensures that the data that one entity type stores during a rolling release can be read by both releases. A value that
+ * the other release cannot read is downcast if possible, and rejected with {@link ReleaseMismatchException} otherwise.
  * Thread safe.
  */
 public final class RolloutGuard {
@@ -21,20 +22,25 @@ public final class RolloutGuard {
 
     private record State(@Nullable EntitySchema readerSchema, boolean isInProgress) {}
 
-    /** Whether members of both releases serve, or may come back. Then nothing is deleted that the other one needs. */
+    /**
+     * Returns whether another release is running or may come back. While that is the case, data that the other release
+     * needs is not deleted.
+     */
     public boolean isInProgress() {
         return state.isInProgress();
     }
 
-    /** The protocol that must be able to read what this node stores; null if its own will do. */
+    /**
+     * Returns the schema that must be able to read what this node stores, or null if that is this release's own schema.
+     */
     public @Nullable EntitySchema readerSchema() {
         return state.readerSchema();
     }
 
     /**
-     * An event as it is stored.
+     * Encodes an event for storage, and downcasts it if the other release requires that.
      *
-     * @throws ReleaseMismatchException when the other release could not read it
+     * @throws ReleaseMismatchException if the other release could not read it
      */
     public EncodedValue encodeEvent(TypeProtocol protocol, Object event) {
         EncodedValue encoded = protocol.encodeEvent(event);
@@ -48,9 +54,10 @@ public final class RolloutGuard {
     }
 
     /**
-     * What the events will say when they are read again, as some are stored in an earlier form.
+     * Returns the events as recovery will read them. They can differ from the originals if they are downcast for
+     * storage.
      *
-     * @throws ReleaseMismatchException when the other release could not read them
+     * @throws ReleaseMismatchException if the other release could not read them
      */
     public List<Object> roundTripEvents(TypeProtocol protocol, List<Object> events) {
         return state.readerSchema() == null
@@ -60,15 +67,18 @@ public final class RolloutGuard {
                         .toList();
     }
 
-    /** The same for the state of a durable entity. */
+    /**
+     * Returns the state of a durable entity as recovery will read it. It can differ from the original if it is downcast
+     * for storage.
+     */
     public Object roundTripState(TypeProtocol protocol, Object value) {
         return state.readerSchema() == null ? value : protocol.decodeState(encodeState(protocol, value));
     }
 
     /**
-     * The state of a durable entity as it is stored.
+     * Encodes the state of a durable entity for storage, and downcasts it if the other release requires that.
      *
-     * @throws ReleaseMismatchException when the other release could not read it
+     * @throws ReleaseMismatchException if the other release could not read it
      */
     public EncodedValue encodeState(TypeProtocol protocol, Object value) {
         EncodedValue encoded = protocol.encodeState(value);
@@ -81,14 +91,15 @@ public final class RolloutGuard {
                         () -> protocol.encodeDowncastState(value));
     }
 
-    /** Whether stored requests and replies have to be checked against another release. */
+    /** Returns whether stored requests and replies must be checked against another release. */
     public boolean hasOtherReleases() {
         return !otherReleases.isEmpty();
     }
 
     /**
-     * Chooses the form in which a request to this type is stored: the earlier one, if it has a downcast and another release cannot read the
-     * present one. Whether the result can be stored is decided by {@link #requireReadableRequest}, after the handler has returned.
+     * Chooses the version in which a request to this entity type is stored. That is the legacy version if the request
+     * has a downcast and another release cannot read the current version. {@link #requireReadableRequest} decides
+     * later, after the handler has returned, whether the result can be stored.
      */
     public EncodedValue chooseRequestEncoding(TypeProtocol protocol, Object request, EncodedValue current) {
         if (otherReleases.isEmpty()
@@ -101,9 +112,9 @@ public final class RolloutGuard {
     }
 
     /**
-     * Checks a message or reminder that an entity of the type {@code senderType} is about to store.
+     * Checks a message or reminder that an entity of type {@code senderType} is about to store.
      *
-     * @throws ReleaseMismatchException when another release could not deliver it
+     * @throws ReleaseMismatchException if another release could not deliver it
      */
     public void requireReadableRequest(String senderType, String receiverType, EncodedValue request) {
         findUnreadableInRequest(senderType, receiverType, request).ifPresent(unreadable -> {
@@ -112,9 +123,10 @@ public final class RolloutGuard {
     }
 
     /**
-     * Checks the reply to a message or to a request with an idempotency key, which an entity of this type is about to store.
+     * Checks a reply that an entity of this type is about to store, for a message or for a request with an idempotency
+     * key.
      *
-     * @throws ReleaseMismatchException when another release could not decode it
+     * @throws ReleaseMismatchException if another release could not decode it
      */
     public void requireReadableReply(TypeProtocol protocol, Class<?> request, Cbor reply) {
         for (OtherRelease other : otherReleases) {
@@ -126,7 +138,7 @@ public final class RolloutGuard {
         }
     }
 
-    /** Sets the releases that have to read the requests and replies that are stored from now on. */
+    /** Sets the releases that must be able to read the requests and replies that are stored from now on. */
     public void setOtherReleases(List<OtherRelease> releases) {
         otherReleases = List.copyOf(releases);
     }
@@ -166,9 +178,9 @@ public final class RolloutGuard {
     }
 
     /**
-     * What holds from now on.
+     * Updates the rollout state.
      *
-     * @param readerSchema the protocol that must be able to read what is stored; null for this node's own
+     * @param readerSchema the schema that must be able to read stored data; null for this release's own schema
      */
     public void update(@Nullable EntitySchema readerSchema, boolean isInProgress) {
         state = new State(readerSchema, isInProgress || readerSchema != null);

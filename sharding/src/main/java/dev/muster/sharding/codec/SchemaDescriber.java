@@ -19,8 +19,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that types are made of what may travel, and describes them in words that are equal on all nodes that agree: records,
- * enums, sealed interfaces, lists, sets, maps, arrays and plain JDK values. Kotlin data classes and objects are described as records.
+ * Verifies that types can be serialized, and describes them in protocol lines that are identical on all nodes with the
+ * same types. It supports records, enums, sealed interfaces, lists, sets, maps, arrays and JDK value types. Kotlin data
+ * classes and objects are described as records.
+ *
+ * <p>The descriptions are hashed, stored and compared between releases, so their format must not change.
  */
 final class SchemaDescriber {
     private static final Set<Class<?>> SCALAR_TYPES = union(
@@ -50,26 +53,29 @@ final class SchemaDescriber {
 
     private final String entityTypeName;
     private final Set<JavaType> seen = new HashSet<>();
-    /** The value classes that are being described. They have no line of their own, so one that contains itself would never end. */
+    /**
+     * The value classes that are currently being described. They are described inline, so one that contains itself
+     * would recurse forever.
+     */
     private final Set<Class<?>> valueClassesInProgress = new HashSet<>();
 
     private final TreeSet<String> typeLines = new TreeSet<>();
-    /** As in the hash of a protocol: the constants as their own text. */
+    /** Enum lines that list the constants by {@code toString()}. The protocol hash uses these. */
     private final TreeSet<String> enumLinesByToString = new TreeSet<>();
-    /** The constants by their names, as they travel. */
+    /** Enum lines that list the constants by {@code name()}, which is how they are encoded. */
     private final TreeSet<String> enumLinesByName = new TreeSet<>();
 
     private final TreeSet<String> explicitNames = new TreeSet<>();
 
-    /** For the types of the entity type {@code entityTypeName}. */
     SchemaDescriber(String entityTypeName) {
         this.entityTypeName = entityTypeName;
     }
 
     /**
-     * Whether nobody can change a value of a type that {@link #describe} accepts: it is a plain value, or a record or family
-     * made of such. It may then be shared instead of copied. (A subclass of {@code BigDecimal} or {@code BigInteger} that
-     * changes would break their contract.)
+     * Returns whether values of a type that {@link #describe} accepts are deeply immutable, so that they can be shared
+     * instead of copied. That holds for scalars, and for records and sealed types that contain only such values. A
+     * mutable subclass of {@code BigDecimal} or {@code BigInteger} would break the contract of those classes, and is
+     * not considered.
      */
     static boolean isDeeplyImmutable(JavaType type) {
         return isDeeplyImmutable(type, new HashSet<>());
@@ -95,32 +101,41 @@ final class SchemaDescriber {
                                 WireCodec.typeFactory().constructSpecializedType(type, leaf), visited));
     }
 
-    /** Whether a type is sealed and has no instances of its own. */
+    /** Returns whether a type is sealed and has no direct instances. */
     private static boolean isAbstractSealedType(Class<?> type) {
         return WireNames.isSealedHierarchy(type)
                 && (type.isInterface() || KotlinMetadata.of(type).kind() == KotlinMetadata.Kind.SEALED);
     }
 
-    /** The type as which an {@code Optional} or a Kotlin value class is encoded; null for any other type. */
+    /** Returns the type that an {@code Optional} or a Kotlin value class is encoded as; null for any other type. */
     static @Nullable JavaType wrappedType(JavaType type) {
         return KotlinValueClass.isValueClass(type.getRawClass())
                 ? KotlinValueClass.of(type.getRawClass()).wrappedType(type)
                 : OptionalModule.valueTypeOf(type);
     }
 
-    /** The end of an error message about a class that is not record-like; empty for a Java class. */
+    /**
+     * Returns a hint to append to an error message about a Kotlin class that is not record-like; empty for a Java
+     * class.
+     */
     static String kotlinHint(Class<?> type) {
         return KotlinMetadata.of(type).kind() == KotlinMetadata.Kind.JAVA
                 ? ""
                 : "; in Kotlin, declare " + type.getSimpleName() + " as a data class or an object";
     }
 
-    /** The records, enums and families that the described types are made of, one line each, sorted. */
+    /**
+     * Returns one line for each record, enum and sealed type described so far, sorted, in the form that the protocol
+     * hash uses.
+     */
     List<String> hashedLines() {
         return mergeWithTypeLines(enumLinesByToString);
     }
 
-    /** The same for other releases to compare. */
+    /**
+     * Returns the same lines as {@link #hashedLines}, but with enum constants listed by name, for comparison with other
+     * releases.
+     */
     List<String> comparableLines() {
         return mergeWithTypeLines(enumLinesByName);
     }
@@ -131,12 +146,11 @@ final class SchemaDescriber {
         return List.copyOf(all);
     }
 
-    /** The names of components and requests that the code states. */
+    /** Returns the component and request names that are set explicitly with {@code @Wire}. */
     Set<String> explicitNames() {
         return explicitNames;
     }
 
-    /** Takes note of the name of a request. */
     void recordExplicitRequestName(Class<?> request) {
         if (WireNames.hasExplicitName(request)) {
             explicitNames.add(WireNames.nameOf(request));
@@ -144,9 +158,9 @@ final class SchemaDescriber {
     }
 
     /**
-     * Describes a type and everything in it.
+     * Validates a type recursively, and returns the text that refers to it in a protocol line.
      *
-     * @param location what the type belongs to, for the failure, as {@code Counter.Add}
+     * @param location where the type occurs, such as {@code Counter.Add}, for error messages
      */
     String describe(JavaType type, String location) {
         Class<?> raw = type.getRawClass();
@@ -201,7 +215,7 @@ final class SchemaDescriber {
                 + "; use " + SUPPORTED_TYPES_TEXT + kotlinHint(raw));
     }
 
-    /** It travels as its value, or as null, so it is described as that. */
+    /** An {@code Optional} is encoded as its value or as null, so it is described as its value type. */
     private String describeOptional(JavaType type, JavaType content, String location) {
         if (OptionalModule.valueTypeOf(content) != null) {
             throw new IllegalArgumentException(location + " cannot be serialized: it is or contains "
@@ -210,7 +224,7 @@ final class SchemaDescriber {
         return describe(content, location);
     }
 
-    /** A comparator does not travel, so what is sorted must have an order of its own. */
+    /** Comparators are not serialized, so the elements of a sorted collection must have a natural order. */
     private static void requireNaturalOrder(Class<?> collection, JavaType element, String location) {
         boolean isSorted = collection == SortedSet.class || collection == SortedMap.class;
         if (isSorted
@@ -223,7 +237,7 @@ final class SchemaDescriber {
         }
     }
 
-    /** The components of a record, as {@code (by: long)}. */
+    /** Describes the components of a record, such as {@code (by: long)}. */
     String describeComponents(JavaType type, String location) {
         Set<String> names = new HashSet<>();
         for (Component component : Component.listOf(type.getRawClass())) {
@@ -304,7 +318,7 @@ final class SchemaDescriber {
         return Set.copyOf(all);
     }
 
-    /** As {@code Long, String or UUID}. */
+    /** Joins the names in the form {@code Long, String or UUID}. */
     private static String joinSimpleNames(Set<Class<?>> types) {
         List<String> names = types.stream().map(Class::getSimpleName).sorted().toList();
         int last = names.size() - 1;

@@ -4,59 +4,64 @@ import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;
 
-/** What one actor system has counted about its entities. */
+/** The sharding counters and gauges of one actor system. Thread safe. */
 public final class ShardingStats implements Extension {
     private static final PerSystemExtensionId<ShardingStats> ID =
             new PerSystemExtensionId<>(system -> new ShardingStats());
 
-    /** Frames that could not be read. */
+    /** Frames that could not be decoded. */
     public final LongAdder malformedFrames = new LongAdder();
-    /** Requests that no entity type here knows, or whose value could not be decoded. */
+    /** Requests that no entity type on this node accepts, or whose value could not be decoded. */
     public final LongAdder unserializableMessages = new LongAdder();
-    /** Requests that were refused because too many waited for their entity. */
+    /** Requests that were rejected because too many were queued for their entity. */
     public final LongAdder overloads = new LongAdder();
-    /** Handlers, timers and pipes that threw. */
+    /** Handlers, timers and pipes that threw an exception. */
     public final LongAdder failures = new LongAdder();
-    /** Writes that the journal failed or refused. */
+    /** Writes that failed or that the journal rejected. */
     public final LongAdder failedWrites = new LongAdder();
-    /** Entities in memory: one is added at each start, and taken off at each stop. */
+    /** Gauge of the entities in memory. */
     public final LongAdder activeEntities = new LongAdder();
 
-    /** Messages that entities in memory have stored, and that are not answered yet: added and taken off. */
+    /** Gauge of the outbox messages of active entities that have no reply yet. */
     public final LongAdder unansweredMessages = new LongAdder();
 
-    /** Requests that came to a node that did not host their shard any more. */
+    /** Requests that arrived at a node that no longer hosted their shard. */
     public final LongAdder misroutedRequests = new LongAdder();
-    /** Requests that were refused because this node had no lease. */
+    /** Requests that were rejected because this node had no valid lease. */
     public final LongAdder fencedRequests = new LongAdder();
-    /** Requests that reached no entity, as it failed and stopped, or a region dropped them, or that were told and not known in time. */
+    /**
+     * Requests that never reached their entity, because it failed and stopped, because a region dropped them, or
+     * because they were one-way requests that the receiving release did not support in time.
+     */
     public final LongAdder undeliveredRequests = new LongAdder();
-    /** Asks that nobody answered in time. */
+    /** Asks that timed out. */
     public final LongAdder expiredAsks = new LongAdder();
-    /** Asks that were given up because the node they went to was removed. */
+    /** Asks that were abandoned because their target node was removed. */
     public final LongAdder lostAsks = new LongAdder();
-    /** Answers to asks that had been answered or given up before. */
+    /** Replies to asks that had already been completed or abandoned. */
     public final LongAdder lateReplies = new LongAdder();
-    /** Requests that were refused because a stream had too many waiting. */
+    /** Requests that were rejected because the queue of a stream was full. */
     public final LongAdder streamOverflows = new LongAdder();
-    /** Requests that waited in a stream when its node was removed: dropped when told, refused when asked. */
+    /**
+     * Requests that were queued in a stream when its node was removed. One-way requests are dropped, and asks are
+     * rejected.
+     */
     public final LongAdder unsentRequests = new LongAdder();
-    /** Answers that were dropped because a stream had too many waiting, or its node was removed. */
+    /** Replies that were dropped because the queue of a stream was full or its node was removed. */
     public final LongAdder unsentReplies = new LongAdder();
-    /** Requests and answers that the network lost on their way through a stream. */
+    /** Requests and replies that were sent through a stream and lost in the network. */
     public final LongAdder lostOnStreams = new LongAdder();
-    /** Bytes of large messages that have begun to arrive, and wait for the rest. */
+    /** Gauge of the bytes of large messages that have been received only in part. */
     public final LongAdder incompleteBytes = new LongAdder();
-    /** Batches that were dropped because they had come before. */
+    /** Batches that were dropped as duplicates. */
     public final LongAdder duplicateBatches = new LongAdder();
-    /** Batches and credit that were dropped because they were meant for, or came from, a node that is not there any more. */
+    /** Batches and credit messages that were dropped because their sender or receiver no longer exists. */
     public final LongAdder strayBatches = new LongAdder();
-    /** Messages of a stream that were dropped because they were of an unknown kind. */
+    /** Stream messages that were dropped because their kind was unknown. */
     public final LongAdder unknownItems = new LongAdder();
-    /** Times that a stream waited for credit so long that it asked for it. */
+    /** Times that a stream waited so long for credit that it requested some explicitly. */
     public final LongAdder creditProbes = new LongAdder();
 
-    /** The tallies of an actor system. */
     public static ShardingStats of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }

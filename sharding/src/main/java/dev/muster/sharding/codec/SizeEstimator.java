@@ -10,16 +10,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells values that fit any frame from those that may not: the former need not be encoded to know it. Only parts without a bound
- * count, texts and large numbers. A request on the way inside a process so obeys the same limit as one that leaves it.
+ * Recognizes values that are certainly within the message size limit, without encoding them. Only parts of unbounded
+ * size are counted, which are strings and big numbers. This lets a request to a local entity skip encoding and still
+ * obey the same limit as a remote one.
  */
 public final class SizeEstimator {
-    /** In bytes; the smallest limit of a message is above it, with room for parts of fixed size. */
+    /** Far enough below the lowest message size limit to leave room for the fixed-size parts. */
     private static final int MAX_SMALL_BYTES = 2048;
 
     private static final int MAX_BYTES_PER_CHAR = 3;
 
-    /** What is nested deeper may be too deep for a frame; {@link WireCodec#MAX_NESTING_DEPTH} is far above it. */
+    /**
+     * Values that are nested deeper are encoded to check their depth. The real limit,
+     * {@link WireCodec#MAX_NESTING_DEPTH}, is much higher.
+     */
     private static final int MAX_DEPTH = 20;
 
     private static final ClassValue<List<Component>> VARIABLE_SIZE_COMPONENTS = new ClassValue<>() {
@@ -31,7 +35,10 @@ public final class SizeEstimator {
 
     private SizeEstimator() {}
 
-    /** Whether a value that nobody can change surely fits. */
+    /**
+     * Returns whether an immutable value is certainly within the size limit. If not, the caller must encode it to find
+     * out.
+     */
     public static boolean isCertainlySmall(@Nullable Object value) {
         return estimateBytes(value, 0) <= MAX_SMALL_BYTES;
     }
@@ -46,7 +53,7 @@ public final class SizeEstimator {
         } else if (value instanceof URI uri) {
             return (long) MAX_BYTES_PER_CHAR * uri.toString().length();
         } else if (value instanceof Locale) {
-            return MAX_SMALL_BYTES + 1; // not every one can be encoded
+            return MAX_SMALL_BYTES + 1; // some locales cannot be encoded, so force the check
         } else if (value instanceof Optional<?> optional) {
             return estimateBytes(optional.orElse(null), depth);
         } else if (value == null || value instanceof Number) {
@@ -67,7 +74,7 @@ public final class SizeEstimator {
         return sum;
     }
 
-    /** The components that may be large, or have parts that may. */
+    /** Finds the components that can be large or can contain large values. */
     private static List<Component> findVariableSizeComponents(Class<?> type) {
         List<Component> components = new ArrayList<>();
         for (Component component : Component.listOf(type)) {

@@ -7,23 +7,30 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The form in which an event-sourced entity has its state: what that is made of, and the version of the logic that makes it of events. A snapshot is
- * a cache of what the events say, so it counts only while they would say the same today. New snapshots carry the {@link #fingerprint} of their form; those
- * of earlier releases carry none, and count as made by version 1 of the logic.
+ * Decides whether a snapshot of an event-sourced entity is still valid for the current code.
+ *
+ * <p>A snapshot caches the result of replaying events, so it is valid only if a replay would give the same result
+ * today. That depends on the schema of the state and on the {@code applyVersion}. New snapshots carry a
+ * {@linkplain #fingerprint fingerprint} of both. Snapshots from older versions of Muster have none, and are treated as
+ * apply version 1.
  *
  * <pre>
- * snapshot                                                             use
- * of the present form; or without a mark, with the same components     AS_IT_IS
- * of an earlier version that upcastState reads, by the same logic      CONVERTED
- * the same by other logic, or without a component that it should have  IF_EVENTS_ARE_GONE
- * of another form, by the same logic, that lacks no component          IF_EVENTS_ARE_GONE
- * without a mark, by the same logic, though it lacks a component       IF_EVENTS_ARE_GONE, as earlier releases used it
- * anything else: it lacks a component, or the logic has changed        NEVER
+ * state version  apply version  fingerprint  components      usability
+ * current        same           same         any             USABLE
+ * current        same           none         exact           USABLE
+ * current        same           none         extra, missing  ONLY_IF_EVENTS_DELETED
+ * current        same           different    exact, extra    ONLY_IF_EVENTS_DELETED
+ * current        same           different    missing         UNUSABLE
+ * current        different      any          any             UNUSABLE
+ * has an upcast  same           any          exact, extra    USABLE_AFTER_UPCAST
+ * has an upcast  same           any          missing         ONLY_IF_EVENTS_DELETED
+ * has an upcast  different      any          any             ONLY_IF_EVENTS_DELETED
+ * unknown        any            any          any             UNUSABLE
  * </pre>
  *
- * <p>Components are compared in everything that the snapshot contains. So a component that was added is never taken for null, 0 or false: the events
- * say what it is, and where they are gone only {@code upcastState} can, unless the snapshot is of an earlier release of Muster, which took it for
- * that.
+ * <p>Components are compared at every level of the snapshot, so an added component is never assumed to be null, 0 or
+ * false. Its value comes from replaying the events or, if they were deleted, from {@code upcastState}. The exception is
+ * a snapshot without a fingerprint, because older versions of Muster did assume the empty value.
  */
 public final class SnapshotSchema {
     private final VersionedCodec states;
@@ -31,7 +38,7 @@ public final class SnapshotSchema {
     private final String applyVersionPrefix;
     private final String fingerprint;
 
-    /** What a snapshot is good for. */
+    /** Whether recovery may use a snapshot. */
     public enum Usability {
         USABLE,
         USABLE_AFTER_UPCAST,
@@ -39,7 +46,6 @@ public final class SnapshotSchema {
         UNUSABLE
     }
 
-    /** That of the entity type {@code entityTypeName}, whose states have the type {@code stateType}. */
     SnapshotSchema(String entityTypeName, VersionedCodec states, JavaType stateType, int applyVersion) {
         this.states = states;
         this.currentStateName =
@@ -48,15 +54,15 @@ public final class SnapshotSchema {
         this.fingerprint = applyVersionPrefix + hashSchema(entityTypeName, stateType);
     }
 
-    /** A short text that differs from that of any other form. */
+    /** Returns a short string that identifies the apply version and the schema of the state. */
     public String fingerprint() {
         return fingerprint;
     }
 
     /**
-     * What a snapshot is good for.
+     * Decides whether recovery may use a snapshot.
      *
-     * @param storedFingerprint the mark that it carries, if any
+     * @param storedFingerprint the fingerprint that was stored with the snapshot; null if it has none
      */
     public Usability usabilityOf(EncodedValue snapshot, @Nullable String storedFingerprint) {
         JavaType type = states.typeOf(snapshot.name());
@@ -83,7 +89,10 @@ public final class SnapshotSchema {
                 : Usability.ONLY_IF_EVENTS_DELETED;
     }
 
-    /** Whether a snapshot that another release has made, by the same logic, does when its events are gone. */
+    /**
+     * Returns whether a snapshot that another release wrote with the same apply version could be used if its events
+     * were deleted.
+     */
     boolean isUsableWithoutEvents(EncodedValue snapshot) {
         return usabilityOf(snapshot, applyVersionPrefix + "another") != Usability.UNUSABLE;
     }

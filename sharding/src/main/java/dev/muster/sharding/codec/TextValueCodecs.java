@@ -35,11 +35,13 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** JDK values that travel as their standard text, wherever they stand: also as the keys of a map. */
+/**
+ * Jackson serializers for the JDK value types that are encoded as their standard text, both as values and as map keys.
+ */
 final class TextValueCodecs {
     private static final int MAX_CHARS_IN_MESSAGE = 100;
 
-    /** {@code YearMonth} writes the year 12345 as it does not read it. */
+    /** {@code YearMonth.toString} prints a year such as 12345 in a form that {@code YearMonth.parse} rejects. */
     private static final DateTimeFormatter YEAR_AND_MONTH = DateTimeFormatter.ofPattern("uuuu-MM", Locale.ROOT);
 
     private static final List<TextFormat<?>> FORMATS = List.of(
@@ -65,7 +67,6 @@ final class TextValueCodecs {
 
     private TextValueCodecs() {}
 
-    /** Their types. */
     static Set<Class<?>> supportedTypes() {
         return FORMATS.stream().map(TextFormat::type).collect(Collectors.toUnmodifiableSet());
     }
@@ -78,7 +79,10 @@ final class TextValueCodecs {
         return new TextFormat<>(type, Object::toString, parser);
     }
 
-    /** A locale from the constructor may have anything in it. */
+    /**
+     * Rejects a locale that its language tag does not reproduce. The {@code Locale} constructor accepts arbitrary
+     * strings.
+     */
     private static String toLanguageTag(Locale locale) {
         String tag = locale.toLanguageTag();
         if (!Locale.forLanguageTag(tag).equals(locale)) {
@@ -89,7 +93,7 @@ final class TextValueCodecs {
     }
 
     private static Locale parseLanguageTag(String tag) {
-        new Locale.Builder().setLanguageTag(tag); // forLanguageTag passes over what is wrong
+        new Locale.Builder().setLanguageTag(tag); // validates the tag; forLanguageTag ignores malformed parts
         return Locale.forLanguageTag(tag);
     }
 
@@ -162,7 +166,7 @@ final class TextValueCodecs {
             return parse(format, stored, context);
         }
 
-        /** There is a URI without a letter. */
+        /** The empty string is a valid URI. */
         @Override
         protected Object _deserializeFromEmptyString(DeserializationContext context) throws IOException {
             return parse(format, "", context);

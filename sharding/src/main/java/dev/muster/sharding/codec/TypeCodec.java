@@ -14,13 +14,15 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes the values of one type, as {@link WireCodec} says. Keep it: the first value has Jackson look at the type, and the others use
- * what it has found. Thread safe; threads that come first together do that work twice.
+ * Encodes and decodes the values of one type in the format of {@link WireCodec}. Instances should be reused, because
+ * Jackson introspects the type on first use and the result is cached. Thread safe; threads that race on first use
+ * repeat that work.
  *
- * <p>What is encoded can be decoded: a value beyond a bound of the reader is refused before it is sent or stored.
+ * <p>Every encoded value can be decoded: a value that exceeds a limit of the parser is rejected before it is sent or
+ * stored.
  */
 public final class TypeCodec {
-    /** Encoded values up to this size hold no key, text or number that is too long for the reader. */
+    /** A value up to this size cannot contain a key, string or number that exceeds the limits of the parser. */
     private static final int MAX_UNVERIFIED_BYTES = 256;
 
     private final JavaType type;
@@ -29,13 +31,13 @@ public final class TypeCodec {
     private volatile @Nullable ObjectReader reader;
     private volatile @Nullable ObjectReader strictReader;
 
-    /** For a type; {@code description} names its values in failures. */
+    /** Creates a codec; {@code description} identifies its values in error messages. */
     TypeCodec(JavaType type, String description) {
         this.type = type;
         this.description = description;
     }
 
-    /** For a type that {@link WireCodec#versionedTypeName} accepts. */
+    /** Creates a codec for a type that {@link WireCodec#versionedTypeName} accepts. */
     public static TypeCodec of(Class<?> type) {
         return new TypeCodec(WireCodec.typeFactory().constructType(type), type.getSimpleName());
     }
@@ -47,7 +49,7 @@ public final class TypeCodec {
     /**
      * Encodes a value.
      *
-     * @throws UnserializableMessage when it is beyond a bound, or has a part that cannot be encoded
+     * @throws UnserializableMessage if the value exceeds a limit or contains something that cannot be encoded
      */
     public Cbor encode(@Nullable Object value) {
         try {
@@ -67,18 +69,19 @@ public final class TypeCodec {
     }
 
     /**
-     * Decodes a value, without the components that this release does not know. Null when the bytes say null.
+     * Decodes a value, and ignores components that this release does not have. Returns null if the bytes encode null.
      *
-     * @throws UnserializableMessage when they are no value of the type
+     * @throws UnserializableMessage if the bytes are not a value of this type
      */
     public @Nullable Object decode(Cbor encoded) {
         return decode(reader(), encoded);
     }
 
     /**
-     * Decodes a value whole or not at all, as a request must be.
+     * Decodes a value without dropping any data, which is required for requests.
      *
-     * @throws ReleaseMismatchException when it is sound, but has something that this release does not know
+     * @throws ReleaseMismatchException if the value is well formed but contains something that this release does not
+     *     have
      */
     @Nullable
     Object decodeStrict(Cbor encoded) {
@@ -100,7 +103,10 @@ public final class TypeCodec {
         }
     }
 
-    /** Whether a value could be read, but is none of its type: an enum constant, a member of a family, a component, a number that is too large. */
+    /**
+     * Returns whether the bytes were well formed but did not match the type: an unknown enum constant, sealed subtype
+     * or component, or a number that is too large.
+     */
     private static boolean isSchemaMismatch(@Nullable Throwable failure) {
         return failure instanceof MismatchedInputException
                 || failure instanceof InputCoercionException
@@ -111,7 +117,7 @@ public final class TypeCodec {
         return failure instanceof JsonProcessingException cached ? cached.getOriginalMessage() : failure.getMessage();
     }
 
-    /** Reads every token as {@link #decode} would; Jackson's writer bounds the depth only. */
+    /** Reads every token as {@link #decode} would, because Jackson's writer limits only the nesting depth. */
     private static void requireWithinReadLimits(byte[] bytes) throws IOException {
         try (JsonParser in = WireCodec.MAPPER.createParser(bytes)) {
             for (JsonToken token = in.nextToken(); token != null; token = in.nextToken()) {

@@ -17,7 +17,13 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What one entity type accepts, answers and stores: the allow-list of its requests, replies, events and state. Immutable. */
+/**
+ * The protocol of one entity type: the allowlist of its requests, replies, events and state, with their codecs.
+ * Immutable.
+ *
+ * <p>The constructor validates all of these types and describes each in a <em>protocol line</em>. Nodes hash, exchange
+ * and store these lines to compare releases, so their format must not change.
+ */
 public final class TypeProtocol {
     private final String name;
     private final RequestTypes requests;
@@ -36,18 +42,18 @@ public final class TypeProtocol {
     private final List<String> steps;
 
     /**
-     * Checks and describes an entity type.
+     * Validates and describes an entity type.
      *
-     * @param handledRequests the request classes it has handlers for
-     * @param upcasts how it reads what was stored in an earlier form
-     * @throws IllegalArgumentException when a request has no handler, two types share a name, a type cannot be serialized, or a
-     *     version that may be stored cannot be read
+     * @param handledRequests the request classes that the entity has handlers for
+     * @param upcasts the conversions from and to legacy versions
+     * @throws IllegalArgumentException if a request has no handler, two types share a name, a type cannot be
+     *     serialized, or a version that may be stored cannot be read
      */
     public TypeProtocol(Class<?> entityClass, Set<Class<?>> handledRequests, UpcastRegistry upcasts) {
         this(entityClass, handledRequests, upcasts, List.of());
     }
 
-    /** The same for a workflow with these steps. */
+    /** Validates and describes an entity type that may be a workflow with the given step names. */
     public TypeProtocol(
             Class<?> entityClass, Set<Class<?>> handledRequests, UpcastRegistry upcasts, List<String> steps) {
         this.steps = List.copyOf(steps);
@@ -93,34 +99,38 @@ public final class TypeProtocol {
         protocolLines.addAll(describer.hashedLines());
     }
 
-    /** The entity type's name. */
+    /** Returns the wire name of the entity type. */
     public String name() {
         return name;
     }
 
-    /** The names of its steps, if it is a workflow. They are in no entry: members with other steps understand each other. */
+    /**
+     * Returns the step names of a workflow. They are not part of the protocol lines, because members with different
+     * steps can still communicate.
+     */
     public List<String> steps() {
         return steps;
     }
 
-    /** One line per type, sorted. */
+    /** Returns the protocol lines, one for each type, in sorted order. */
     public List<String> protocolLines() {
         return List.copyOf(protocolLines);
     }
 
-    /** The same for other releases to compare. */
+    /** Returns the schema that is compared with other releases. */
     public EntitySchema schema() {
         return schema;
     }
 
-    /** The names of components and requests that the code states with {@link dev.muster.sharding.Wire}. */
+    /** Returns the component and request names that are set explicitly with {@link dev.muster.sharding.Wire}. */
     public Set<String> explicitNames() {
         return explicitNames;
     }
 
     /**
-     * What this release stores in a new version that {@code readerSchema} cannot read, and has no downcast for: requests that store it have to wait until
-     * all members are of this release.
+     * Returns the names of the events or state that this release stores in a new version that {@code readerSchema}
+     * cannot read, and that have no downcast. Requests that would store them must wait until all members run this
+     * release.
      */
     public List<String> findVersionsWithoutDowncast(EntitySchema readerSchema) {
         Set<String> withDowncast = new HashSet<>();
@@ -132,30 +142,29 @@ public final class TypeProtocol {
                 .toList();
     }
 
-    /** Whether the code states the name of the entity type. */
+    /** Returns whether the name of the entity type is set explicitly with {@code @Wire}. */
     public boolean hasExplicitName() {
         return hasExplicitName;
     }
 
-    /** Whether this entity type stores events. */
     public boolean isEventSourced() {
         return isEventSourced;
     }
 
-    /** Whether this entity type stores its state as a whole. */
+    /** Returns whether the entity type stores its whole state, as durable entities and workflows do. */
     public boolean isDurable() {
         return isDurable;
     }
 
-    /** Whether anything of its entities is stored. */
+    /** Returns whether the entity type stores events or state. */
     public boolean isPersistent() {
         return isEventSourced || isDurable;
     }
 
     /**
-     * Checks that entities can remember what they have answered.
+     * Verifies that entities of this type can store replies for idempotency keys.
      *
-     * @throws IllegalStateException when nothing of them is stored
+     * @throws IllegalStateException if the type is not persistent
      */
     public void requireIdempotencySupport() {
         if (!isPersistent()) {
@@ -165,9 +174,9 @@ public final class TypeProtocol {
     }
 
     /**
-     * Checks that messages can be stored for entities of a type.
+     * Verifies that entities of a class can receive outbox messages, which requires a stored inbox.
      *
-     * @throws IllegalArgumentException when nothing of them is stored
+     * @throws IllegalArgumentException if the class is not persistent
      */
     public static void requireInboxSupport(Class<?> entityClass) {
         requireInboxSupport(
@@ -175,7 +184,7 @@ public final class TypeProtocol {
                 isDurable(entityClass) || EventSourcedEntity.class.isAssignableFrom(entityClass));
     }
 
-    /** The same for entities of this type. */
+    /** Verifies that entities of this type can receive outbox messages. */
     public void requireInboxSupport() {
         requireInboxSupport(name, isPersistent());
     }
@@ -192,16 +201,16 @@ public final class TypeProtocol {
         return DurableEntity.class.isAssignableFrom(entityClass) || Workflow.class.isAssignableFrom(entityClass);
     }
 
-    /** Encodes a request. */
     public EncodedValue encodeRequest(Object request) {
         RequestType requestType = requests.getByClass(request.getClass());
         return new EncodedValue(requestType.name(), requestType.request().encode(request));
     }
 
     /**
-     * Decodes a request, and upcasts it if it has an earlier form.
+     * Decodes a request, and upcasts it if it has a legacy version.
      *
-     * @throws ReleaseMismatchException when this release does not know it, or something in it that matters
+     * @throws ReleaseMismatchException if this release does not have the request, or the request has an unknown part
+     *     that is not empty
      */
     public Object decodeRequest(EncodedValue encoded) {
         RequestType requestType = requests.getByWireName(encoded);
@@ -218,7 +227,7 @@ public final class TypeProtocol {
         Object current;
         try {
             current = upcast.apply(legacy);
-        } catch (Throwable thrown) { // user code, which runs outside of the boundary around handlers
+        } catch (Throwable thrown) { // user code, which runs outside the error boundary around handlers
             throw new UnserializableMessage(label + " threw " + thrown, thrown);
         }
         if (current == null) {
@@ -227,21 +236,22 @@ public final class TypeProtocol {
         return current;
     }
 
-    /** Encodes a request in the earlier form that its downcast makes; null if it has none. */
+    /** Downcasts a request and encodes the result; returns null if it has no downcast. */
     @Nullable
     EncodedValue encodeDowncastRequest(Object request) {
         return requests.encodeDowncast(request);
     }
 
-    /** The wire names of a request and of the earlier forms that are upcast to it. */
+    /** Returns the wire names of a request and of the legacy versions that are upcast to it. */
     List<String> requestWireNames(Class<?> request) {
         return requests.wireNamesOf(request);
     }
 
     /**
-     * Whether a reply that was stored for an idempotency key belongs to a request of this class, or to an earlier form of it.
+     * Returns whether a reply that was stored for an idempotency key belongs to a request of this class, or to a legacy
+     * version of it.
      *
-     * @param storedName the wire name stored with the reply, which has no version
+     * @param storedName the wire name that was stored with the reply, which has no version
      */
     public boolean isSameRequest(String storedName, Class<?> request) {
         return storedName.equals(WireNames.nameOf(request))
@@ -251,40 +261,43 @@ public final class TypeProtocol {
     }
 
     /**
-     * The class of an encoded request, after its upcast if it has one.
+     * Returns the class of an encoded request, after its upcast if it has one.
      *
-     * @throws ReleaseMismatchException when this release does not know it
+     * @throws ReleaseMismatchException if this release does not have the request
      */
     public Class<?> requestClass(EncodedValue encoded) {
         return requests.getByWireName(encoded).type();
     }
 
-    /** Encodes the reply to a request. */
     public Cbor encodeReply(Class<?> request, @Nullable Object reply) {
         return requests.getByClass(request).reply().encode(reply);
     }
 
-    /** Decodes the reply to a request. */
     public @Nullable Object decodeReply(Class<?> request, Cbor reply) {
         return requests.getByClass(request).reply().decode(reply);
     }
 
-    /** Whether a request of that class may go to an entity of this process as it is: nobody can change it. */
+    /**
+     * Returns whether requests of this class are deeply immutable, so that they can be passed to a local entity without
+     * being copied.
+     */
     public boolean isImmutableRequest(Class<?> request) {
         return immutableRequests.contains(request);
     }
 
-    /** Whether the reply to a request of that class may go to who asked in this process as it is. */
+    /**
+     * Returns whether replies to this request class are deeply immutable, so that they can be passed to a local caller
+     * without being copied.
+     */
     public boolean hasImmutableReply(Class<?> request) {
         return requestsWithImmutableReply.contains(request);
     }
 
-    /** Encodes an event. */
     public EncodedValue encodeEvent(Object event) {
         return events.encodeCurrent(WireNames.nameOf(event.getClass()), event);
     }
 
-    /** The event in the earlier form that the entity's code makes of it, encoded; null if it makes none. */
+    /** Downcasts an event and encodes the result; returns null if it has no downcast. */
     @Nullable
     EncodedValue encodeDowncastEvent(Object event) {
         Downcast downcast = downcasts.get(event.getClass());
@@ -294,7 +307,7 @@ public final class TypeProtocol {
                         WireNames.nameOf(downcast.legacy()), downcast.function().apply(event));
     }
 
-    /** The state in the earlier form that the entity's code makes of it, encoded; null if it makes none. */
+    /** Downcasts the state and encodes the result; returns null if it has no downcast. */
     @Nullable
     EncodedValue encodeDowncastState(Object state) {
         Downcast downcast = downcasts.get(DurableEntity.class);
@@ -303,20 +316,23 @@ public final class TypeProtocol {
                 : states.encodeLegacy(name, downcast.function().apply(state));
     }
 
-    /** Decodes an event, stored in whatever form. */
+    /** Decodes a stored event of any version, and upcasts it to the current one. */
     public Object decodeEvent(EncodedValue stored) {
         return events.decodeAndUpcast(stored);
     }
 
-    /** Encodes an event as a release has stored it in which its class was what it is here: in the present form, or an earlier one. */
+    /**
+     * Encodes an event under the current or legacy version that its class declares, to simulate stored data in tests.
+     */
     public EncodedValue encodeEventAsDeclaredVersion(Object event) {
         return events.encodeAsDeclaredVersion(WireNames.nameOf(event.getClass()), event);
     }
 
     /**
-     * The same for a state.
+     * Encodes a state under the current or legacy version that its class declares, to simulate stored data in tests.
      *
-     * @throws UnserializableMessage also when the events must say what it lacks
+     * @throws UnserializableMessage if it cannot be encoded, or if it lacks a component that only a replay of the
+     *     events could supply
      */
     public EncodedValue encodeStateAsDeclaredVersion(Object state) {
         EncodedValue stored = states.encodeAsDeclaredVersion(name, state);
@@ -329,12 +345,11 @@ public final class TypeProtocol {
         return stored;
     }
 
-    /** Encodes the state. */
     public EncodedValue encodeState(Object value) {
         return states.encodeCurrent(name, value);
     }
 
-    /** What another release has put into a stored state of the present form. */
+    /** Extracts the components that another release added to a stored state of the current version. */
     public PreservedComponents extractPreservedComponents(EncodedValue stored) {
         JavaType type = states.typeOf(stored.name());
         return type == null || !states.isCurrentVersion(name, stored.name())
@@ -342,12 +357,12 @@ public final class TypeProtocol {
                 : PreservedComponents.extract(type, stored);
     }
 
-    /** Decodes the state, stored in whatever form. */
+    /** Decodes a stored state of any version, and upcasts it to the current one. */
     public Object decodeState(EncodedValue stored) {
         return states.decodeAndUpcast(stored);
     }
 
-    /** The form of the state of an entity type that stores events. */
+    /** Returns the snapshot schema. The entity type must be event sourced. */
     public SnapshotSchema snapshotSchema() {
         if (snapshotSchema == null) {
             throw new AssertionError(name + " is not event sourced");
@@ -416,7 +431,7 @@ public final class TypeProtocol {
                     + describer.describeComponents(type, WireNames.displayName(event)));
         }
         addState(resolveStateType(EventSourcedEntity.class, entityClass), describer);
-        if (applyVersion > 1) { // where nobody says so, the hash is as it always was
+        if (applyVersion > 1) { // version 1 has no line, so that existing protocol hashes do not change
             protocolLines.add(name + " apply " + applyVersion);
         }
     }

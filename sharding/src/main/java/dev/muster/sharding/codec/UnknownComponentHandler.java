@@ -9,8 +9,8 @@ import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import java.io.IOException;
 
 /**
- * Passes over a component that this release does not know only if its value says nothing: null, false, zero, or empty. Jackson calls it for unknown
- * components only.
+ * Skips an unknown component only if its value is null, false, zero or empty, and fails otherwise. Jackson calls this
+ * handler only for components that the target class does not have.
  */
 final class UnknownComponentHandler extends DeserializationProblemHandler {
     @Override
@@ -25,7 +25,10 @@ final class UnknownComponentHandler extends DeserializationProblemHandler {
         return true;
     }
 
-    /** Whether a value says something; one that does not has been read to its end. */
+    /**
+     * Returns whether the current value is anything but null, false, zero or empty. If it returns false, the value has
+     * been consumed.
+     */
     private static boolean hasNonEmptyValue(JsonParser in) throws IOException {
         return switch (in.currentToken()) {
             case VALUE_NULL, VALUE_FALSE -> false;

@@ -10,8 +10,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The forms in which an entity type stores its events, or its state. Each has a name; from the second version on that stands behind it, as in
- * {@code Added@2}. All are read, and brought into the present form by the user's functions; only present ones are written.
+ * Encodes and decodes all versions of one entity type's events, or of its state. Each version has a wire name, which
+ * from version 2 on includes the number, as in {@code Added@2}. Every version can be decoded, and is converted to the
+ * current one by the user's upcast. Legacy versions are written only as the result of a downcast.
  */
 final class VersionedCodec {
     private final String entityTypeName;
@@ -19,7 +20,10 @@ final class VersionedCodec {
     private final Map<String, Version> byName = new HashMap<>();
     private final Map<String, Integer> currentVersions = new LinkedHashMap<>();
 
-    /** The two codecs differ in their failures: who writes knows the class, who reads knows the stored name. */
+    /**
+     * One version of an event or state. The two codecs differ only in their error messages: the encoder reports the
+     * class, and the decoder reports the stored name.
+     */
     private record Version(TypeCodec encoder, TypeCodec decoder, Function<Object, Object> upcast) {
         JavaType type() {
             return encoder.type();
@@ -27,21 +31,19 @@ final class VersionedCodec {
     }
 
     /**
-     * For an entity type.
+     * Creates an empty codec.
      *
-     * @param kind event or state
+     * @param kind {@code "event"} or {@code "state"}
      */
     VersionedCodec(String entityTypeName, String kind) {
         this.entityTypeName = entityTypeName;
         this.kind = kind;
     }
 
-    /** The name of a form. */
     static String versionedName(String baseName, int version) {
         return version == 1 ? baseName : baseName + "@" + version;
     }
 
-    /** Adds a form that is written. */
     void addCurrent(String baseName, JavaType type) {
         String description =
                 isForEvents() ? WireNames.displayName(type.getRawClass()) : "the state of " + entityTypeName;
@@ -49,14 +51,14 @@ final class VersionedCodec {
         currentVersions.put(baseName, WireNames.versionOf(type.getRawClass()));
     }
 
-    /** Adds a form that is only read. */
+    /** Registers a legacy version together with the upcast that converts it. */
     void addLegacy(String baseName, JavaType type, Function<Object, Object> upcast) {
         String description =
                 "the earlier " + kind + " " + versionedName(baseName, WireNames.versionOf(type.getRawClass()));
         add(baseName, new TypeCodec(type, description), upcast);
     }
 
-    /** Refuses a present form with an earlier version that cannot be read. */
+    /** Verifies that every version below the current one can be decoded, because it may still be stored. */
     void requireAllVersionsReadable() {
         currentVersions.forEach((baseName, current) -> {
             for (int version = 1; version < current; version++) {
@@ -70,7 +72,6 @@ final class VersionedCodec {
         });
     }
 
-    /** Encodes a thing of a present form. */
     EncodedValue encodeCurrent(String baseName, Object value) {
         String name = versionedName(baseName, currentVersions.getOrDefault(baseName, 1));
         Version registered = byName.get(name);
@@ -81,12 +82,14 @@ final class VersionedCodec {
         return new EncodedValue(name, registered.encoder().encode(value));
     }
 
-    /** Whether things of that class are read. */
     boolean canDecode(Class<?> type) {
         return byName.values().stream().anyMatch(registered -> registered.type().getRawClass() == type);
     }
 
-    /** Encodes a thing as a release has stored it in which its class was what it is here. */
+    /**
+     * Encodes a value under the name and version that its class declares. Test kits use this to simulate data from an
+     * earlier release.
+     */
     EncodedValue encodeAsDeclaredVersion(String baseName, Object value) {
         String name = versionedName(baseName, WireNames.versionOf(value.getClass()));
         Version registered = byName.get(name);
@@ -102,7 +105,7 @@ final class VersionedCodec {
         return new EncodedValue(name, new TypeCodec(type, "the " + kind + " [" + name + "]").encode(value));
     }
 
-    /** Encodes a thing of an earlier form, which only an earlier release writes otherwise. */
+    /** Encodes the result of a downcast. */
     EncodedValue encodeLegacy(String baseName, Object value) {
         String name = versionedName(baseName, WireNames.versionOf(value.getClass()));
         Version registered = byName.get(name);
@@ -114,9 +117,11 @@ final class VersionedCodec {
     }
 
     /**
-     * Decodes a thing of any form, into its present one. The null of an event's upcast is handed on, as programs drop obsolete events so.
+     * Decodes a value of any version and upcasts it to the current one. If the upcast of an event returns null, so does
+     * this method, because applications drop obsolete events that way.
      *
-     * @throws UnserializableMessage also when a state's upcast gives null, which would pass for a state that was never stored
+     * @throws UnserializableMessage if decoding fails, or if the upcast of a state returns null, which would look like
+     *     a state that was never stored
      */
     Object decodeAndUpcast(EncodedValue stored) {
         Version registered = byName.get(stored.name());
@@ -136,13 +141,12 @@ final class VersionedCodec {
         return current;
     }
 
-    /** Whether a stored name is that of the present form of {@code baseName}. */
     boolean isCurrentVersion(String baseName, String storedName) {
         return versionedName(baseName, currentVersions.getOrDefault(baseName, 1))
                 .equals(storedName);
     }
 
-    /** The type that a form is read as; null if no form has the name. */
+    /** Returns the type that a stored name is decoded as, or null if the name is unknown. */
     @Nullable
     JavaType typeOf(String name) {
         Version registered = byName.get(name);

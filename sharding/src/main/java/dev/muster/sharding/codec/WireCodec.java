@@ -44,19 +44,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values of known types as CBOR. Members of sealed families carry their wire name in the property {@code @type}; class names
- * never travel, and Jackson's own annotations are ignored, so that no user class can widen what may be read.
+ * Configures the Jackson mapper that encodes values of statically known types as CBOR. Subtypes of sealed types carry
+ * their wire name in the {@code "@type"} property. Class names are never written and Jackson's own annotations are
+ * ignored, so a user class cannot widen the set of types that may be deserialized.
  *
- * <p>A {@link TypeCodec} does the work for one type.
+ * <p>Use a {@link TypeCodec} to encode and decode the values of one type.
  */
 public final class WireCodec {
-    /** How many bytes a value may have, as a message or in the store. */
+    /** The maximum size of an encoded value, as a message or in the store. */
     public static final int MAX_VALUE_BYTES = 16 << 20;
 
-    /** How deep a value may be nested. */
     static final int MAX_NESTING_DEPTH = 100;
 
-    /** How many characters the key of a map may have. */
+    /** The maximum length of a map key. */
     public static final int MAX_KEY_CHARS = 50_000;
 
     static final ObjectMapper MAPPER = createMapper();
@@ -65,7 +65,10 @@ public final class WireCodec {
 
     private record WarmUpSample(long number, String text, List<String> more) {}
 
-    /** Loads the hundreds of classes that the first value needs, so that the first request does not wait for them. */
+    /**
+     * Loads the hundreds of classes that Jackson needs for its first value, so that the first request does not wait for
+     * them.
+     */
     public static void warmUp() {
         TypeCodec codec = TypeCodec.of(WarmUpSample.class);
         codec.decodeStrict(codec.encode(new WarmUpSample(0, "", List.of())));
@@ -76,16 +79,16 @@ public final class WireCodec {
     }
 
     /**
-     * The name and the version of a type that is in no protocol.
+     * Validates a type that is not part of an entity protocol, and returns its name and version.
      *
-     * @throws IllegalArgumentException if it is not made of what may be stored
+     * @throws IllegalArgumentException if the type cannot be serialized
      */
     public static String versionedTypeName(Class<?> type) {
         String name = new SchemaDescriber("").describe(typeFactory().constructType(type), WireNames.displayName(type));
         return WireNames.versionOf(type) == 1 ? name : name + " version " + WireNames.versionOf(type);
     }
 
-    /** An encoded value as a tree, to look into it without its types. */
+    /** Parses an encoded value into a tree, so that it can be inspected without its classes. */
     public static JsonNode readTree(byte[] bytes) {
         try {
             return MAPPER.readTree(bytes);
@@ -94,7 +97,7 @@ public final class WireCodec {
         }
     }
 
-    /** A tree as it came from {@link #readTree}, or changed since. */
+    /** Encodes a tree that {@link #readTree} returned, and that may have been modified since. */
     static Cbor encodeTree(JsonNode tree) {
         try {
             return new Cbor(MAPPER.writeValueAsBytes(tree));
@@ -117,7 +120,7 @@ public final class WireCodec {
         SimpleModule values = new SimpleModule("muster-values");
         ExactNumberDeserializer.registerAll(values);
         TextValueCodecs.registerAll(values);
-        values.addAbstractTypeMapping(Set.class, LinkedHashSet.class); // in the order in which it was sent
+        values.addAbstractTypeMapping(Set.class, LinkedHashSet.class); // preserves the sender's order
         ObjectMapper mapper = new ObjectMapper(factory);
         mapper.configure(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES, false);
         mapper.registerModule(values);
@@ -130,12 +133,13 @@ public final class WireCodec {
         mapper.disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
         mapper.enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
         mapper.enable(DeserializationFeature.FAIL_ON_NUMBERS_FOR_ENUMS);
-        mapper.disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT); // in arrays; ExactNumbers takes care of the rest
+        // for array elements; ExactNumberDeserializer handles the rest
+        mapper.disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
         mapper.coercionConfigDefaults().setCoercion(CoercionInputShape.EmptyString, CoercionAction.Fail);
         return mapper;
     }
 
-    /** Refuses a map with a null key in words that its author understands. */
+    /** Rejects a null map key with a clearer message than Jackson's. */
     private static final class NullKeyRejector extends StdSerializer<Object> {
         NullKeyRejector() {
             super(Object.class);
@@ -147,7 +151,10 @@ public final class WireCodec {
         }
     }
 
-    /** A record is its components: what else it has a {@code getX()} or {@code isX()} for would take the place of {@code x()}. */
+    /**
+     * Restricts the properties of a record to its components. Otherwise, an additional {@code getX()} or {@code isX()}
+     * method would take the place of {@code x()}.
+     */
     private static final class ComponentOnlyNaming extends DefaultAccessorNamingStrategy.Provider {
         private static final long serialVersionUID = 1L;
 
@@ -167,7 +174,10 @@ public final class WireCodec {
         }
     }
 
-    /** Tells Jackson the families of sealed interfaces, and the names that {@link Wire} states, and nothing else. */
+    /**
+     * Supplies Jackson with the subtypes of sealed types and the names from {@link Wire}, and ignores all other
+     * annotations.
+     */
     private static final class WireIntrospector extends NopAnnotationIntrospector {
         private static final JsonTypeInfo.Value TYPE_PROPERTY = JsonTypeInfo.Value.construct(
                 JsonTypeInfo.Id.NAME, JsonTypeInfo.As.PROPERTY, "@type", null, false, true);
@@ -194,7 +204,10 @@ public final class WireCodec {
             return WireNames.nameOf(annotated.getRawType());
         }
 
-        /** A Kotlin class is written from the fields of its components, which are named below, and never from a getter. */
+        /**
+         * A Kotlin class is encoded from the fields of its components, which the next method names, and never from
+         * getters.
+         */
         @Override
         public VisibilityChecker<?> findAutoDetectVisibility(AnnotatedClass annotated, VisibilityChecker<?> checker) {
             return KotlinClass.isDataClassOrObject(annotated.getRawType())
@@ -220,7 +233,10 @@ public final class WireCodec {
             return findExplicitName(annotated);
         }
 
-        /** The name that the code states for a component: Java keeps it at the component, which Jackson does not look at. */
+        /**
+         * Returns the {@link Wire} name of a component. Java keeps the annotation on the record component, which
+         * Jackson does not inspect.
+         */
         private static @Nullable PropertyName findExplicitName(Annotated annotated) {
             if (!(annotated instanceof AnnotatedMember member)
                     || !member.getDeclaringClass().isRecord()) {

@@ -5,11 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The stable names of classes, and the members of sealed families. */
+/**
+ * Resolves the wire names and versions of classes and components, and the subtypes of sealed types. A wire name is the
+ * stable name under which a type is sent and stored.
+ */
 public final class WireNames {
     private static final Pattern VALID_NAME = Pattern.compile("[\\p{L}\\p{N}_$.-]{1,100}");
 
-    /** Names are kept, as finding one out takes longer than encoding a small message. */
+    /** Names are cached because resolving one takes longer than encoding a small message. */
     private static final ClassValue<String> WIRE_NAMES = new ClassValue<>() {
         @Override
         protected String computeValue(Class<?> type) {
@@ -27,12 +30,15 @@ public final class WireNames {
 
     private WireNames() {}
 
-    /** Whether a type has members with names of their own. Java seals an enum, too, if one of its constants has a body. */
+    /**
+     * Returns whether a type is sealed, so that its subtypes have their own wire names. Enums are excluded; Java seals
+     * an enum if one of its constants has a body.
+     */
     static boolean isSealedHierarchy(Class<?> type) {
         return (type.isSealed() || KotlinMetadata.of(type).kind() == KotlinMetadata.Kind.SEALED) && !type.isEnum();
     }
 
-    /** The name under which a class travels: that of {@link Wire}, or the simple name. */
+    /** Returns the wire name of a class: the value of its {@link Wire} annotation, or else its simple name. */
     public static String nameOf(Class<?> type) {
         return WIRE_NAMES.get(type);
     }
@@ -47,7 +53,7 @@ public final class WireNames {
         return name;
     }
 
-    /** The name under which a component of a record travels: that of {@link Wire}, or its own. */
+    /** Returns the wire name of a component: the value of its {@link Wire} annotation, or else its declared name. */
     static String nameOf(Component component) {
         boolean hasExplicitName = !component.explicitName().isEmpty();
         String name = hasExplicitName ? component.explicitName() : component.name();
@@ -61,18 +67,16 @@ public final class WireNames {
         return name;
     }
 
-    /** Whether it is the class of one enum constant, which has a body. */
     private static boolean isEnumConstantBody(Class<?> type) {
         return Enum.class.isAssignableFrom(type) && !type.isEnum() && type != Enum.class;
     }
 
-    /** Whether the code states a name for a type. */
     static boolean hasExplicitName(Class<?> type) {
         Wire wire = type.getAnnotation(Wire.class);
         return wire != null && !wire.value().isEmpty();
     }
 
-    /** The version of a class that is stored. */
+    /** Returns the version from the {@link Wire} annotation of a class, which defaults to 1. */
     static int versionOf(Class<?> type) {
         Wire wire = type.getAnnotation(Wire.class);
         int version = wire == null ? 1 : wire.version();
@@ -83,14 +87,14 @@ public final class WireNames {
         return version;
     }
 
-    /** The classes at the leaves of a sealed family, in the order of their declaration; the type itself when not sealed. */
+    /** Returns the leaf classes of a sealed hierarchy in declaration order, or the type itself if it is not sealed. */
     static List<Class<?>> leafSubtypes(Class<?> type) {
         List<Class<?>> leaves = new ArrayList<>();
         collectLeafSubtypes(type, leaves);
         return leaves;
     }
 
-    /** The class as a reader of its source would write it. */
+    /** Returns the name of a class for messages, such as {@code Counter.Add}. */
     public static String displayName(Class<?> type) {
         return DISPLAY_NAMES.get(type);
     }

@@ -1,4 +1,7 @@
-/** What travels between nodes or is stored, as bytes: requests, replies, events and states of the types in the protocol table. */
+/**
+ * Serialization of the values that are sent between nodes or stored: the requests, replies, events and states of the
+ * entity types in the protocol table. Values are encoded as CBOR.
+ */
 @NullMarked
 package dev.muster.sharding.codec;
 

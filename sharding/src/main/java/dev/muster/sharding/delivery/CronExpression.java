@@ -23,8 +23,8 @@ record CronExpression(
         boolean requiresBothDayFields) {
 
     /**
-     * Parses an expression, or several alternatives. Those are an extension of crontab(5), and are written either as
-     * {@code 0 6 * * * || 30 7 * * *} or field by field, as {@code 0|30 6|7 * * *}.
+     * Parses a single expression or several alternatives. Alternatives are an extension of crontab(5), and are written
+     * either as {@code 0 6 * * * || 30 7 * * *} or field by field, as {@code 0|30 6|7 * * *}.
      *
      * @throws IllegalArgumentException if the text is malformed
      */
@@ -48,7 +48,7 @@ record CronExpression(
         return List.copyOf(expressions);
     }
 
-    /** Ignores trailing separators, as earlier releases did, but never returns an empty list. */
+    /** Splits the text and ignores trailing separators, as earlier releases did. Never returns an empty list. */
     private static List<String> splitNonEmpty(String text, String separator) {
         List<String> parts = List.of(text.split(separator, 0));
         return parts.isEmpty() ? List.of("") : parts;
@@ -82,7 +82,10 @@ record CronExpression(
                 parsed.get(0), parsed.get(1), parsed.get(2), parsed.get(3), parsed.get(4), requiresBothDayFields);
     }
 
-    /** Returns this expression as earlier releases read it: either day field suffices unless one is just a star. */
+    /**
+     * Returns this expression as earlier releases interpret it: a date needs to match only one of the day fields,
+     * unless one of them is exactly {@code *}.
+     */
     CronExpression withLegacyDayRule() {
         return new CronExpression(
                 minutes, hours, daysOfMonth, months, daysOfWeek, daysOfMonth.isStar() || daysOfWeek.isStar());

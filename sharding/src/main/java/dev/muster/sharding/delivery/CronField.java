@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
 
-/** The five fields of a cron expression, in their order, and the syntax that they share. */
+/** The five fields of a cron expression, in order, and the parser for their common syntax. */
 enum CronField {
     MINUTE("minute", 0, 59, List.of()),
     HOUR("hour", 0, 23, List.of()),
@@ -58,7 +58,7 @@ enum CronField {
         return new ParsedField(bits, text.toString());
     }
 
-    /** Earlier releases accepted and ignored a stray suffix, as in {@code 1-5-} or {@code 1-9/2/1}. */
+    /** Removes a stray suffix, as in {@code 1-5-} or {@code 1-9/2/1}, which earlier releases accepted and ignored. */
     private static String withoutIgnoredSuffix(String item) {
         int secondSlash = item.indexOf('/', item.indexOf('/') + 1);
         if (secondSlash >= 0 && item.contains("-")) {
@@ -104,7 +104,7 @@ enum CronField {
         for (int value = first; value <= last; value += step) {
             bits |= 1L << (this == DAY_OF_WEEK ? value % 7 : value);
         }
-        // Earlier releases refuse a step that spans the whole field, so store the only value that it selects.
+        // Earlier releases reject a step that spans the whole field, so store the single value that it selects instead.
         if (step > max || (Long.bitCount(bits) == 1 && !range.equals("*"))) {
             return new ParsedField(bits, Integer.toString(first));
         }
@@ -131,7 +131,7 @@ enum CronField {
         return step;
     }
 
-    /** Returns -1, which is in no field's range, if the text is not a number. */
+    /** Parses an integer. Returns -1, which is outside every field's range, if the text is not a number. */
     private static int parseNumber(String text) {
         try {
             return Integer.parseInt(text.trim());

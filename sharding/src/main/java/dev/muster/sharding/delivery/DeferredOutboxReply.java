@@ -11,12 +11,12 @@ import dev.muster.sharding.request.WireFields;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reply to a stored message whose {@code onReply} or {@code onRejected} handler has to wait, because it erases the
- * entity while other messages are in flight. The reply is stored as a reminder and the message is settled in the same
- * write, so the messages behind it can leave.
+ * The reply to an outbox message whose {@code onReply} or {@code onRejected} handler has to wait, because the handler
+ * erases the entity while other messages are in flight. The reply is stored as a reminder and the message is settled in
+ * the same write, so that the messages queued behind it can be sent.
  *
- * <p>The reminder's request has the empty name, which no user request can have. An earlier release keeps such a
- * reminder and logs that it cannot read it.
+ * <p>The reminder's request has an empty name, which no user request can have. An earlier release keeps such a reminder
+ * and logs that it cannot read it.
  */
 public record DeferredOutboxReply(OutgoingMessage message, EncodedReply answer) {
     private static final int VERSION = 1;
@@ -30,7 +30,7 @@ public record DeferredOutboxReply(OutgoingMessage message, EncodedReply answer) 
         return new Reminder("muster-reply-" + message.number(), dueMillis, request, "", message.trace());
     }
 
-    /** Returns null for an ordinary reminder. */
+    /** Decodes the reply that is stored in a reminder, or returns null if it is an ordinary reminder. */
     public static @Nullable DeferredOutboxReply fromReminder(Reminder reminder) {
         if (!reminder.request().name().isEmpty()) {
             return null;

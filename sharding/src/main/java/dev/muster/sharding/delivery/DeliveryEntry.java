@@ -6,31 +6,34 @@ import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.OutboxMessageKey;
 
-/** What an entity remembers from a write on, beside its state and its answers to callers; or need not remember any more. */
+/** One stored change to an entity's outbox, inbox or reminders. */
 public sealed interface DeliveryEntry {
-    /** The same with a {@link TraceContext}, if it leads to a request. */
+    /**
+     * Returns a copy with the given {@link TraceContext} if this entry leads to a request, and otherwise this entry.
+     */
     default DeliveryEntry withTraceContext(String traceContext) {
         return this;
     }
 
     /**
-     * Under what its messages are known.
+     * Identifies the entity's current generation, which lasts until it is erased. Receivers deduplicate messages per
+     * generation.
      *
-     * @param id tells it from an entity that had its id before
-     * @param lastMessageNumber the highest number that a message had
+     * @param id distinguishes this generation from earlier ones with the same entity id
+     * @param lastMessageNumber the highest message number used in this generation
      */
     record Generation(long id, long lastMessageNumber) implements DeliveryEntry {}
 
     /**
-     * It sends a message, until that is answered.
+     * An outbox message, which is resent until the receiver replies.
      *
-     * @param number above that of each message before; about the time in microseconds
-     * @param tag what the entity's own code knows it by; may be empty
-     * @param trace its {@link TraceContext}
+     * @param number higher than that of every earlier message; approximately the time in microseconds
+     * @param tag a label by which the sending entity recognizes the message; may be empty
+     * @param trace the message's {@link TraceContext}
      */
     record OutgoingMessage(long number, EntityName to, EncodedValue message, String tag, String trace)
             implements DeliveryEntry {
-        /** One that is in no trace. */
+        /** Creates a message that is not part of a trace. */
         public OutgoingMessage(long number, EntityName to, EncodedValue message, String tag) {
             this(number, to, message, tag, TraceContext.NONE);
         }
@@ -41,28 +44,31 @@ public sealed interface DeliveryEntry {
         }
     }
 
-    /** A message of its own was answered, and what that leads to is stored. */
+    /** Removes a message from the outbox, because its reply has arrived and the effects of that reply are stored. */
     record MessageSettled(long number) implements DeliveryEntry {}
 
-    /** It has handled a message of another entity, and all that this one has sent it before. */
+    /**
+     * Records in the inbox that a message was handled, which implies that all earlier messages from the same sender
+     * were too.
+     */
     record HandledMessage(OutboxMessageKey.Origin origin, long number, EncodedReply answer) implements DeliveryEntry {}
 
-    /** The sender of such messages will not send them again. */
+    /** Removes a sender from the inbox, because it has confirmed that it will not resend its last message. */
     record SenderEvicted(OutboxMessageKey.Origin origin) implements DeliveryEntry {}
 
-    /** Up to which number messages may have been forgotten. */
+    /** The highest number of any message that was evicted from the inbox. */
     record EvictionWatermark(long number) implements DeliveryEntry {}
 
     /**
-     * It is to get a request of its own, in place of an earlier one with that name.
+     * Schedules a request from the entity to itself, replacing any reminder with the same name.
      *
-     * @param dueMillis when
-     * @param recurrence when again: a {@link Recurrence}; empty if never
-     * @param trace its {@link TraceContext}
+     * @param dueMillis the time at which it fires, in epoch milliseconds
+     * @param recurrence the stored form of a {@link Recurrence}, or empty if the reminder fires only once
+     * @param trace the reminder's {@link TraceContext}
      */
     record Reminder(String name, long dueMillis, EncodedValue request, String recurrence, String trace)
             implements DeliveryEntry {
-        /** One that is in no trace. */
+        /** Creates a reminder that is not part of a trace. */
         public Reminder(String name, long dueMillis, EncodedValue request, String recurrence) {
             this(name, dueMillis, request, recurrence, TraceContext.NONE);
         }
@@ -73,6 +79,6 @@ public sealed interface DeliveryEntry {
         }
     }
 
-    /** It has got its last request with that name, or wants none any more. */
+    /** Removes a reminder that has fired for the last time or was canceled. */
     record ReminderRemoved(String name) implements DeliveryEntry {}
 }

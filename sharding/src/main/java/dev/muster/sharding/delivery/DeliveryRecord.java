@@ -3,13 +3,13 @@ package dev.muster.sharding.delivery;
 import java.util.List;
 
 /**
- * What is stored of a {@link DeliveryState}: all of it with a state, and what is new with events.
+ * The stored form of a {@link DeliveryState}. A record stored with a state contains the whole delivery state, and one
+ * stored with events contains only the changes.
  *
- * @param evictedBeforeMillis no key that was tried first before this time is known to be new; 0 if none was forgotten
- * @param entries in the order in which they count
+ * @param evictedBeforeMillis the replies to keys first tried before this time may have been evicted; 0 if none were
+ * @param entries the changes to the outbox, the inbox and the reminders, in the order in which they apply
  */
 public record DeliveryRecord(long evictedBeforeMillis, List<StoredReply> replies, List<DeliveryEntry> entries) {
-    /** Of a ledger in which nothing is. */
     public static final DeliveryRecord EMPTY = new DeliveryRecord(0, List.of(), List.of());
 
     public DeliveryRecord {
@@ -17,12 +17,10 @@ public record DeliveryRecord(long evictedBeforeMillis, List<StoredReply> replies
         entries = List.copyOf(entries);
     }
 
-    /** One new answer. */
     public static DeliveryRecord ofReply(StoredReply storedReply) {
         return new DeliveryRecord(0, List.of(storedReply), List.of());
     }
 
-    /** Whether it says nothing. */
     public boolean isEmpty() {
         return equals(EMPTY);
     }

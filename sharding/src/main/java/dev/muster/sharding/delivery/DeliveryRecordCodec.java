@@ -14,10 +14,13 @@ import dev.muster.sharding.delivery.DeliveryEntry.SenderEvicted;
 import dev.muster.sharding.request.WireFields;
 import java.util.List;
 
-/** The stored form of a {@link DeliveryRecord}. That of one which has answers only is older than its entries, and members that do not know these can read it. */
+/**
+ * Encodes and decodes a {@link DeliveryRecord}. There are two formats. The older one contains only stored replies, and
+ * members that do not support entries can read it. The newer one appends the entries.
+ */
 public final class DeliveryRecordCodec {
     private static final int MAX_ITEMS = 10_000_000;
-    /** No answer takes less. */
+    /** The minimum encoded size of a stored reply. */
     private static final int MIN_REPLY_BYTES = 5;
 
     private static final int MIN_ENTRY_BYTES = 2;
@@ -29,7 +32,7 @@ public final class DeliveryRecordCodec {
     private static final int EVICTION_WATERMARK = 6;
     private static final int REMINDER = 7;
     private static final int REMINDER_REMOVED = 8;
-    /** A trace context, followed by the entry that has it. */
+    /** A prefix that carries a trace context and is followed by the entry to which it belongs. */
     private static final int TRACED = 9;
 
     private DeliveryRecordCodec() {}
@@ -56,7 +59,6 @@ public final class DeliveryRecordCodec {
                 WireFields.readIdempotencyKey(in), WireFields.readName(in), in.readZigzag(), WireFields.readReply(in));
     }
 
-    /** Writes one that may have entries. */
     public static void writeWithEntries(DeliveryRecord deliveryRecord, FrameWriter out) {
         writeRepliesOnly(deliveryRecord, out);
         out.writeVarint(deliveryRecord.entries().size());

@@ -19,10 +19,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one entity remembers beside its state, and stores with it: its answers to callers, the messages that it has still to send, those that it has
- * handled, and what it wants to be reminded of. Each part takes no memory until it is needed. What is stored, in its order, makes the same ledger again.
+ * The reliable-delivery state that an entity stores alongside its own state: stored replies to idempotent requests, the
+ * outbox, the inbox and reminders. Each part is allocated on first use. Applying the stored {@link DeliveryRecord}s in
+ * order rebuilds the same state.
  *
- * <p>Not thread safe: the entity's instance owns it.
+ * <p>Not thread safe; the entity's instance owns it.
  */
 @Pure
 public final class DeliveryState {
@@ -35,9 +36,10 @@ public final class DeliveryState {
     private @Nullable Reminders reminders;
 
     /**
-     * An empty one.
+     * Creates an empty state.
      *
-     * @param seed differs from that of each other instance of the entity
+     * @param seed a value that differs between instances of the entity, used for the outbox's generation id and the
+     *     inbox's challenge tokens
      */
     public DeliveryState(ReplyRetention retention, long seed) {
         this(retention, seed, retention.maxInboxSenders());
@@ -49,7 +51,7 @@ public final class DeliveryState {
         this.maxSenders = maxSenders;
     }
 
-    /** Takes what is stored, in the order in which it was. */
+    /** Applies a stored record. Records must be applied in the order in which they were written. */
     public void apply(DeliveryRecord deliveryRecord) {
         if (deliveryRecord.evictedBeforeMillis() != 0
                 || !deliveryRecord.replies().isEmpty()) {
@@ -78,32 +80,38 @@ public final class DeliveryState {
         }
     }
 
-    /** The answer to the request with a key; null if there is none, or none any more. */
+    /** Returns the stored reply for an idempotency key, or null if there is none or it has been evicted. */
     public @Nullable StoredReply findStoredReply(IdempotencyKey key) {
         return replies == null ? null : replies.find(key);
     }
 
-    /** Whether the answer to a request that is not there may have been forgotten. */
+    /** Returns whether an unknown idempotency key is old enough that its reply may have been evicted. */
     public boolean mayHaveEvictedReply(IdempotencyKey key) {
         return replies != null && replies.mayHaveEvicted(key);
     }
 
-    /** What a message of another entity is answered that is not to be handled now; null if it is. */
+    /**
+     * Returns the reply for another entity's message if it is, or may be, a duplicate. Returns null if the message is
+     * new and must be handled.
+     */
     public @Nullable EncodedReply findReplyIfDuplicate(OutboxMessageKey key) {
         return inbox == null ? null : inbox.findReplyIfDuplicate(key);
     }
 
-    /** Whether one of its messages will never be sent again. */
+    /** Returns whether one of this entity's outbox messages will never be sent again. */
     public boolean isMessageSettled(SettlementQueryKey key) {
         return outbox == null || outbox.isSettled(key.generation(), key.number());
     }
 
-    /** Why the entity cannot be erased yet, as a clause; null if it can be. */
+    /**
+     * Returns the reason why the entity cannot be erased yet, as a clause for a message, or null if it can be erased.
+     * Once the outbox is empty, this also starts draining the inbox.
+     */
     public @Nullable String checkErasureBlocker() {
         return checkErasureBlocker(0);
     }
 
-    /** As {@link #checkErasureBlocker()}, but does not count the outgoing message that is being handled. */
+    /** Like the overload without arguments, but ignores the outbox message that is currently being handled. */
     public @Nullable String checkErasureBlocker(long handledNumber) {
         int unanswered = outbox == null ? 0 : outbox.unansweredCountExcept(handledNumber);
         if (unanswered > 0) {
@@ -114,25 +122,26 @@ public final class DeliveryState {
                 : "its inbox has messages from " + inbox.senderCount() + " senders that may still resend them";
     }
 
-    /** The messages that it has still to send; null if it never had one. */
+    /** Returns the outbox, or null if the entity has never sent a message. */
     public @Nullable Outbox outbox() {
         return outbox;
     }
 
-    /** Those that it has handled; null if it never had one. */
+    /** Returns the inbox, or null if the entity has never handled another entity's outbox message. */
     public @Nullable Inbox inbox() {
         return inbox;
     }
 
-    /** What it wants to be reminded of; null if it never wanted anything. */
+    /** Returns the reminders, or null if the entity has never set one. */
     public @Nullable Reminders reminders() {
         return reminders;
     }
 
     /**
-     * What is to be stored when the entity writes: what its code wants, and what has become of messages since.
+     * Builds the record for the entity's next write. It contains the handler's new entries and replies, plus the outbox
+     * settlements and inbox evictions since the last write.
      *
-     * @param newEntries messages have no number yet
+     * @param newEntries the entries that the handler produced; this method assigns numbers to their outgoing messages
      */
     public DeliveryRecord prepareWrite(List<DeliveryEntry> newEntries, List<StoredReply> newReplies, long nowMicros) {
         List<DeliveryEntry> entries = new ArrayList<>();
@@ -168,7 +177,7 @@ public final class DeliveryState {
         }
     }
 
-    /** Returns what the next instance of the entity needs beyond the stored entries. */
+    /** Returns the unstored state to hand over to the next instance of the entity on this node. */
     public RetryState retryState() {
         return new RetryState(
                 outbox == null ? List.of() : outbox.repliedMessageNumbers(),
@@ -186,7 +195,7 @@ public final class DeliveryState {
         }
     }
 
-    /** What {@link #prepareWrite} has returned is stored. */
+    /** Applies a record from {@link #prepareWrite} after it has been stored. */
     public void onWriteStored(DeliveryRecord deliveryRecord) {
         apply(deliveryRecord);
         if (inbox != null) {
@@ -196,7 +205,7 @@ public final class DeliveryState {
         }
     }
 
-    /** All that is to be stored with the state. */
+    /** Returns a record of the whole state, for a snapshot or a durable state. */
     public DeliveryRecord toFullRecord() {
         List<DeliveryEntry> entries = new ArrayList<>();
         if (outbox != null) {
@@ -213,7 +222,7 @@ public final class DeliveryState {
                 : new DeliveryRecord(replies.evictedBeforeMillis(), replies.allReplies(), entries);
     }
 
-    /** About how many entries {@link #toFullRecord} has. */
+    /** Returns the approximate number of replies and entries in {@link #toFullRecord}. */
     public int entryCount() {
         return (replies == null ? 0 : replies.size())
                 + (outbox == null ? 0 : outbox.size())

@@ -10,13 +10,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects entities that wait for each other's erasure. An entity is erased only when its outbox is empty, so two
- * entities that send each other a message whose handler calls {@code forget()} would wait forever.
+ * Detects deadlocks between entities that are waiting for each other's erasure. An entity is erased only when its
+ * outbox is empty, so two entities would wait forever if each sent the other a message whose handler calls
+ * {@code forget()}.
  *
- * <p>This is edge chasing (Chandy, Misra and Haas 1983). An entity that defers such a message appends probes to its
- * refusal: its own id, and the ids in the refusals that its own messages received. An entity that gets its own id back
- * is part of a cycle. Each entity passes on only ids greater than its own, so only one member of a cycle detects it.
- * The probes travel in the refusal's text, which members of earlier releases simply log.
+ * <p>The algorithm is edge chasing (Chandy, Misra and Haas 1983). An entity that cannot handle such a message yet
+ * rejects it temporarily, and appends probes to the rejection: its own id, and the ids from the rejections of its own
+ * messages. An entity that receives its own id is part of a cycle. Each entity passes on only ids greater than its own,
+ * so exactly one member of a cycle detects it. The probes travel in the text of the rejection, which members on earlier
+ * releases simply log.
  */
 @Pure
 public final class ErasureDeadlockProbes {
@@ -25,7 +27,7 @@ public final class ErasureDeadlockProbes {
 
     private ErasureDeadlockProbes() {}
 
-    /** Returns the probes at the end of a refusal; none for any other failure. */
+    /** Returns the probes at the end of a rejection text, or an empty list if it has none. */
     public static List<Long> parseProbes(@Nullable String rejectionText) {
         Matcher matcher = SUFFIX.matcher(rejectionText == null ? "" : rejectionText);
         return matcher.find()
@@ -35,7 +37,7 @@ public final class ErasureDeadlockProbes {
                 : List.of();
     }
 
-    /** Returns the text that the entity with the id {@code ownId} appends to a refusal. */
+    /** Returns the text that an entity appends to a rejection: its own id and the greater ids that it has received. */
     static String formatProbeSuffix(long ownId, Stream<Long> receivedProbes) {
         return Stream.concat(Stream.of(ownId), receivedProbes.filter(probe -> probe > ownId))
                 .distinct()

@@ -17,60 +17,69 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which messages of others one entity has handled. It remembers the last of each sender; those before were answered, too, as a sender waits for that.
+ * Deduplicates the outbox messages that one entity receives from other entities. It stores only the last handled
+ * message of each sender, with its reply. All earlier messages of that sender must have been handled too, because a
+ * sender waits for each reply before it sends the next message.
  *
- * <p>It must not forget a message by its age, as a sender may come back after weeks. So when it remembers many, it asks the senders of the oldest whether
- * these are {@linkplain Outbox settled}, and forgets them then. A copy may still be on its way. As a forgotten message looks new, one that is not newer
- * than all forgotten ones is doubted: its sender gets a token, and sends it again with that if it is still to be handled. The token counts until a message of
- * that sender is handled, so a copy with an old one is doubted, too.
+ * <p>Entries cannot expire by age alone, because a sender may retry weeks later. Instead, when the inbox grows too
+ * large, the entity queries the senders of the oldest entries. An entry is evicted once its sender confirms that the
+ * message is {@linkplain Outbox settled}, meaning that it will never be sent again.
  *
- * <p>Not thread safe: a {@link DeliveryState} owns it.
+ * <p>A duplicate of an evicted message may still be in flight, and would look new. A message from an unknown sender is
+ * therefore challenged unless its number is higher than every evicted one: the reply contains a token, and the sender
+ * resends the message with that token if it still needs to be handled. A token is valid only until a message from that
+ * sender is handled, so a duplicate with an old token is challenged again.
+ *
+ * <p>Not thread safe; a {@link DeliveryState} owns it.
  */
 @Pure
 public final class Inbox {
-    /** So many senders are asked at a time. */
+    /** The maximum number of senders that are queried at the same time. */
     private static final int MAX_CONCURRENT_QUERIES = 8;
 
-    /** So many senders may have a token. Others get a new one. */
+    /** The maximum number of outstanding challenge tokens. A sender whose token was dropped is challenged again. */
     private static final int MAX_CHALLENGES = 1000;
 
     private final int maxSenders;
-    /** The entity is waiting to be erased, so all senders are asked. */
+    /** Whether the entity is waiting to be erased, in which case all senders are queried. */
     private boolean isDraining;
-    /** Senders of messages with a lower number are asked even if there is room, as their replies have expired. */
+    /**
+     * The senders of messages with a lower number are queried even if the inbox has room, because those replies have
+     * expired. Message numbers approximate the time in microseconds.
+     */
     private long expiredBeforeMicros;
 
     private final Map<Origin, HandledMessage> lastMessageBySender = new LinkedHashMap<>();
     private final Set<Origin> queriedSenders = new HashSet<>();
-    /** The senders that an erasure does not wait for. They are still remembered, in case the erasure is abandoned. */
+    /** The senders that an erasure does not wait for. Their entries are kept in case the erasure is abandoned. */
     private final Set<Origin> ignoredForErasure = new HashSet<>();
-    /** Forgotten, which is not stored yet. */
+
     private final List<SenderEvicted> unstoredEvictions = new ArrayList<>();
 
-    /** Of the answers. */
     private long replyBytes;
 
     private long highestEvictedNumber;
-    /** The tokens of those whose message is doubted. */
+    /** The token issued to each sender whose message was challenged. */
     private final Map<Origin, Long> challengeTokens = new LinkedHashMap<>();
 
     private long lastToken;
 
     /**
-     * An empty one.
+     * Creates an empty inbox.
      *
-     * @param maxSenders when it remembers more senders, it asks them
-     * @param token differs from that of each other instance of the entity
+     * @param maxSenders the number of senders above which the oldest ones are queried for eviction
+     * @param token the seed for challenge tokens, which must differ between instances of the entity
      */
     Inbox(int maxSenders, long token) {
         this.maxSenders = maxSenders;
         this.lastToken = token;
     }
 
-    /** Takes what is stored. */
+    /** Applies a stored entry. */
     void apply(DeliveryEntry entry) {
         if (entry instanceof HandledMessage handled) {
-            HandledMessage previous = lastMessageBySender.remove(handled.origin()); // it is the latest now
+            // Remove first, so that the sender moves to the end of the insertion order.
+            HandledMessage previous = lastMessageBySender.remove(handled.origin());
             lastMessageBySender.put(handled.origin(), handled);
             replyBytes += replySizeOf(handled) - (previous == null ? 0 : replySizeOf(previous));
             challengeTokens.remove(handled.origin());
@@ -95,7 +104,10 @@ public final class Inbox {
         }
     }
 
-    /** What a message is answered that is not to be handled now; null if it is. */
+    /**
+     * Returns the reply for a message that is, or may be, a duplicate. Returns null if the message is new and must be
+     * handled.
+     */
     @Nullable
     EncodedReply findReplyIfDuplicate(OutboxMessageKey key) {
         HandledMessage latest = lastMessageBySender.get(key.origin());
@@ -126,7 +138,10 @@ public final class Inbox {
         return EncodedReply.failure(ReplyStatus.FORGOTTEN, Long.toString(token));
     }
 
-    /** Those whose senders are to be asked now whether they are settled. */
+    /**
+     * Returns the messages whose senders must now be asked whether they are settled, and marks those queries as in
+     * flight.
+     */
     public List<HandledMessage> takeSendersToQuery() {
         List<HandledMessage> toQuery = new ArrayList<>();
         int excess =
@@ -144,13 +159,16 @@ public final class Inbox {
         return toQuery;
     }
 
-    /** The entity is to be erased: asks all senders, as nobody would know afterwards what was handled. False while there are some. */
+    /**
+     * Prepares for erasure by querying all senders from now on, because an erased entity can no longer detect
+     * duplicates. Returns whether no sender delays the erasure.
+     */
     boolean startDrainingAndCheckEmpty() {
         isDraining = true;
         return lastMessageBySender.size() == ignoredForErasure.size();
     }
 
-    /** Lets the erasure proceed without a sender that cannot be asked, because no member hosts its type. */
+    /** Lets the erasure proceed without a sender that cannot be queried because no member hosts its entity type. */
     public void ignoreForErasure(Origin origin) {
         if (lastMessageBySender.containsKey(origin)) {
             ignoredForErasure.add(origin);
@@ -162,18 +180,21 @@ public final class Inbox {
         return isDraining;
     }
 
-    /** Goes back to remembering senders, as no erasure is waiting anymore. */
+    /** Returns to normal operation when no erasure is waiting anymore. */
     public void stopDraining() {
         isDraining = false;
         ignoredForErasure.clear();
     }
 
-    /** Marks the replies to older messages as expired. They are dropped once their senders have confirmed them. */
+    /**
+     * Marks the replies to messages older than the given time as expired. They are evicted once their senders confirm
+     * that the messages are settled.
+     */
     void expireRepliesBefore(long micros) {
         expiredBeforeMicros = micros;
     }
 
-    /** A sender that was asked has answered, or has not. */
+    /** Evicts a message if its sender confirmed that it is settled. A query that got no reply counts as not settled. */
     public void onSettlementQueryResult(HandledMessage message, boolean isSettled) {
         queriedSenders.remove(message.origin());
         if (!message.equals(lastMessageBySender.get(message.origin()))) {
@@ -182,33 +203,31 @@ public final class Inbox {
         if (isSettled) {
             evictSender(message.origin());
             unstoredEvictions.add(new SenderEvicted(message.origin()));
-        } else { // others are asked before it is asked again
+        } else { // Move the sender to the end, so that the others are queried before it is queried again.
             lastMessageBySender.remove(message.origin());
             lastMessageBySender.put(message.origin(), message);
         }
     }
 
-    /** What is to be stored of what it has forgotten. */
+    /** Returns the evictions that the next write must store. */
     List<SenderEvicted> unstoredEvictions() {
         return List.copyOf(unstoredEvictions);
     }
 
-    /** Whether it has forgotten some sender, and that is not stored. */
     public boolean hasUnstoredEvictions() {
         return !unstoredEvictions.isEmpty();
     }
 
-    /** So many of them are stored. */
+    /** Removes the given number of evictions from the unstored list, oldest first. */
     void onEvictionsStored(int count) {
         unstoredEvictions.subList(0, count).clear();
     }
 
-    /** How many senders it remembers. */
     int senderCount() {
         return lastMessageBySender.size();
     }
 
-    /** All that is to be stored with the state. */
+    /** Returns the entries that represent the whole inbox, for a snapshot or a durable state. */
     List<DeliveryEntry> allEntries() {
         List<DeliveryEntry> entries = new ArrayList<>();
         if (highestEvictedNumber > 0) {

@@ -22,26 +22,30 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that one entity has stored for others. Each is sent again until it is answered, and the next to the same receiver only then, so that
- * they arrive in their order:
+ * The transactional outbox of one entity: the messages that it has stored for other entities. Each message is resent
+ * until the receiver replies. Only one message per receiver is in flight at a time, which preserves their order. A
+ * message is <em>settled</em> once a later write has recorded its reply; after that it is never sent again.
  *
  * <pre>
- *   stored: WAITING --take--&gt; UNDER WAY --answered--&gt; ANSWERED --stored: {@link MessageSettled}--&gt; gone
+ *   stored: WAITING --send--&gt; IN FLIGHT --reply--&gt; REPLIED --{@link MessageSettled} is stored--&gt; removed
  *              ^                  |
- *              +-- failed, after a while --+
+ *              +-- failure, after a backoff
  * </pre>
  *
- * <p>Not thread safe: a {@link DeliveryState} owns it.
+ * <p>Not thread safe; a {@link DeliveryState} owns it.
  */
 @Pure
 public final class Outbox {
-    /** So many messages an entity may have that are not answered. */
+    /** The highest possible limit on the number of unanswered messages per entity. */
     public static final int MAX_MESSAGES = 10_000;
 
-    /** About so many bytes they may have, unless there is only one write's. */
+    /**
+     * The approximate size limit of an outbox whose message limit is {@link #MAX_MESSAGES}; smaller outboxes scale it
+     * down. A write to an empty outbox may exceed it.
+     */
     static final int MAX_BYTES = 8 << 20;
 
-    /** So many are under way at a time. */
+    /** The maximum number of messages that one entity has in flight at the same time. */
     private static final int MAX_IN_FLIGHT = 256;
 
     /** Work that is exempt from the limit is throttled once the outbox is this many times over it. */
@@ -57,36 +61,38 @@ public final class Outbox {
     private Generation generation = new Generation(0, 0);
     private final SortedMap<Long, OutgoingMessage> unsettled = new TreeMap<>();
     private final Map<EntityName, ReceiverQueue> queuesByReceiver = new HashMap<>();
-    /** Those whose next message may go. */
+    /** The queues whose first message can be sent now. */
     private final Deque<ReceiverQueue> readyQueues = new ArrayDeque<>();
-    /** Those that have failed, the next one first. */
+    /** The queues that are backing off after a failure, ordered by their retry time. */
     private final PriorityQueue<ReceiverQueue> backingOffQueues =
             new PriorityQueue<>((left, right) -> Long.signum(left.retryAtNanos - right.retryAtNanos));
 
     private int inFlightCount;
     private long totalBytes;
-    /** When the next write may exceed the overflow limit. Every reply resets this. */
+    /** The earliest time at which another write may exceed the overflow limit. Every reply resets it. */
     private long nextOverflowMillis;
-    /** Answered, which is not stored yet. */
+    /** The numbers of the messages whose replies have arrived but are not stored yet. */
     private final Set<Long> repliedNumbers = new TreeSet<>();
 
-    /** The messages to one receiver: ready, paused or under way. An empty one is gone. */
+    /**
+     * The messages for one receiver. A queue is always ready, backing off or in flight, and is removed when it becomes
+     * empty.
+     */
     private static final class ReceiverQueue {
         private final Deque<OutgoingMessage> messages = new ArrayDeque<>();
         private boolean isInFlight;
         private int failures;
         private long retryAtNanos;
         private long challengeToken;
-        /** The {@link ErasureDeadlockProbes} probes in the last failure. */
+        /** The {@linkplain ErasureDeadlockProbes deadlock probes} that came with the last failure. */
         private List<Long> probes = List.of();
     }
 
-    /** An empty one, for so many messages. */
     Outbox(int messageLimit) {
         this.messageLimit = messageLimit;
     }
 
-    /** Takes what is stored. */
+    /** Applies a stored entry. */
     void apply(DeliveryEntry entry) {
         if (entry instanceof Generation newGeneration) {
             generation = newGeneration;
@@ -115,9 +121,9 @@ public final class Outbox {
     }
 
     /**
-     * Returns whether a stored message, reminder, timer or pipe may add these messages. Such work can be what empties
-     * another outbox, so it is never stopped. Far beyond the limit it is throttled to one write per reply received, or
-     * one per second.
+     * Returns whether the handler of an incoming outbox message, a reminder, a timer or a pipe may add these messages.
+     * Such work may be needed to drain another outbox, so it is never blocked completely. Far beyond the limit, it is
+     * throttled to one write per reply received, or one per second.
      */
     public boolean acceptsOverflow(List<OutgoingMessage> newMessages, long nowMillis) {
         return fitsWithinLimit(newMessages, OVERFLOW_FACTOR) || nowMillis >= nextOverflowMillis;
@@ -149,7 +155,7 @@ public final class Outbox {
         queue.messages.add(message);
     }
 
-    /** Its receiver has no more to do with a message. */
+    /** Removes a delivered message from its receiver's queue and makes the next message ready to send. */
     private void dequeue(OutgoingMessage message) {
         ReceiverQueue queue = queuesByReceiver.get(message.to());
         if (queue == null || !queue.messages.remove(message)) {
@@ -167,7 +173,7 @@ public final class Outbox {
         }
     }
 
-    /** Takes a line from where it is. */
+    /** Takes a queue out of its current state, whether that is in flight, backing off or ready. */
     private void unscheduleQueue(ReceiverQueue queue) {
         if (queue.isInFlight) {
             queue.isInFlight = false;
@@ -177,7 +183,10 @@ public final class Outbox {
         }
     }
 
-    /** The next message to each receiver that is not busy. They are under way from now on. */
+    /**
+     * Returns the first message of each queue that is ready or whose backoff has ended, and marks those messages as in
+     * flight.
+     */
     public List<OutgoingMessage> takeMessagesToSend(long nowNanos) {
         while (!backingOffQueues.isEmpty() && nowNanos - backingOffQueues.element().retryAtNanos >= 0) {
             readyQueues.add(backingOffQueues.remove());
@@ -192,7 +201,7 @@ public final class Outbox {
         return taken;
     }
 
-    /** By what the receiver is to know a message. */
+    /** Returns the key by which the receiver deduplicates a message. */
     public OutboxMessageKey deduplicationKeyOf(OutgoingMessage message, EntityName sender) {
         ReceiverQueue queue = queuesByReceiver.get(message.to());
         return new OutboxMessageKey(
@@ -201,25 +210,30 @@ public final class Outbox {
                 queue == null ? 0 : queue.challengeToken);
     }
 
-    /** Whether a message is under way. */
     public boolean hasMessagesInFlight() {
         return inFlightCount > 0;
     }
 
-    /** The message with that number, if it is under way. */
+    /** Returns the message with the given number if it is in flight, and otherwise null. */
     public @Nullable OutgoingMessage findInFlight(long number) {
         OutgoingMessage message = unsettled.get(number);
         ReceiverQueue queue = message == null ? null : queuesByReceiver.get(message.to());
         return queue != null && queue.isInFlight && queue.messages.getFirst().equals(message) ? message : null;
     }
 
-    /** A message that is under way was handled. The next to its receiver may go. */
+    /**
+     * Records that the receiver has handled an in-flight message, so that the next message to that receiver can be
+     * sent.
+     */
     public void onReply(OutgoingMessage message) {
         repliedNumbers.add(message.number());
         dequeue(message);
     }
 
-    /** The receiver of a message that is under way wants to hear that it is still to be handled. */
+    /**
+     * Makes an in-flight message ready to resend with a token, because the receiver's {@link Inbox} could not rule out
+     * a duplicate.
+     */
     public void onChallenge(OutgoingMessage message, long challengeToken) {
         ReceiverQueue queue = queuesByReceiver.get(message.to());
         if (queue != null) {
@@ -230,16 +244,19 @@ public final class Outbox {
     }
 
     /**
-     * A message that is under way was not handled, or nobody knows.
+     * Schedules a retry for an in-flight message that was not handled or whose outcome is unknown.
      *
-     * @param jitter from 0 to 1, so that those who failed together do not come back together
-     * @return how often it has failed
+     * @param jitter a random value from 0 to 1, which spreads out the retries of messages that failed together
+     * @return the number of consecutive failures of this message
      */
     public int onSendFailed(OutgoingMessage message, long nowNanos, double jitter) {
         return onSendFailed(message, nowNanos, jitter, List.of());
     }
 
-    /** As {@link #onSendFailed(OutgoingMessage, long, double)}, for a failure that may carry {@link ErasureDeadlockProbes} probes. */
+    /**
+     * Schedules a retry like the overload without probes, and records the {@linkplain ErasureDeadlockProbes deadlock
+     * probes} that came with the failure.
+     */
     public int onSendFailed(OutgoingMessage message, long nowNanos, double jitter, List<Long> probes) {
         ReceiverQueue queue = queuesByReceiver.get(message.to());
         if (queue == null) {
@@ -254,7 +271,7 @@ public final class Outbox {
         return queue.failures;
     }
 
-    /** In how many nanoseconds the next message is to go that has failed; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns the time until the earliest backoff ends, or {@link Long#MAX_VALUE} if no message is backing off. */
     public long nanosUntilNextRetry(long nowNanos) {
         return backingOffQueues.isEmpty()
                 ? Long.MAX_VALUE
@@ -262,9 +279,11 @@ public final class Outbox {
     }
 
     /**
-     * Returns whether a message is waiting for an erasure that waits for this entity.
+     * Returns whether erasing this entity would deadlock, because one of its messages is blocked by an erasure that in
+     * turn waits for this entity.
      *
-     * @param handledNumber the entity's message to itself that asks for the erasure, or 0
+     * @param handledNumber the number of the entity's message to itself that requests the erasure, or 0 if there is
+     *     none
      */
     public boolean isInErasureCycle(long handledNumber) {
         return queuesByReceiver.values().stream()
@@ -273,7 +292,10 @@ public final class Outbox {
                         : queue.probes.contains(generation.id()));
     }
 
-    /** Returns the {@link ErasureDeadlockProbes} probes to append when this outbox delays an erasure. */
+    /**
+     * Returns the {@linkplain ErasureDeadlockProbes deadlock probes} to append to a rejection when this outbox delays
+     * an erasure.
+     */
     public String erasureProbes() {
         return ErasureDeadlockProbes.formatProbeSuffix(
                 generation.id(), queuesByReceiver.values().stream().flatMap(queue -> queue.probes.stream()));
@@ -291,7 +313,10 @@ public final class Outbox {
                 .toList();
     }
 
-    /** Continues where the previous instance of the entity stopped. Call this before the first {@link #takeMessagesToSend}. */
+    /**
+     * Restores the delivery progress and backoffs of the entity's previous instance. Call this before the first
+     * {@link #takeMessagesToSend}.
+     */
     void restoreRetryState(RetryState previous) {
         for (long number : previous.repliedNumbers()) {
             OutgoingMessage message = unsettled.get(number);
@@ -311,37 +336,40 @@ public final class Outbox {
         }
     }
 
-    /** What is to be stored of the answers. */
+    /** Returns the entries that the next write must store to settle the messages whose replies have arrived. */
     List<MessageSettled> unstoredSettlements() {
         return repliedNumbers.stream().map(MessageSettled::new).toList();
     }
 
-    /** Whether some message was answered, and that is not stored. */
+    /** Returns whether any reply has arrived that is not stored yet. */
     public boolean hasUnstoredSettlements() {
         return !repliedNumbers.isEmpty();
     }
 
-    /** Whether a message will never be sent again, as that is stored. */
+    /**
+     * Returns whether a message will never be sent again, because its settlement is stored or it belongs to an erased
+     * generation.
+     */
     boolean isSettled(long generationId, long number) {
         return generationId != generation.id() || !unsettled.containsKey(number);
     }
 
-    /** The life that its messages have; 0 if it has had none. */
+    /** Returns the id of the entity's current generation, or 0 if it has never sent a message. */
     public long generationId() {
         return generation.id();
     }
 
-    /** The highest number that a message of this life has had; 0 if there was none. */
+    /** Returns the highest message number in the current generation, or 0 if there has been no message. */
     long lastMessageNumber() {
         return generation.lastMessageNumber();
     }
 
-    /** The number of the first that is not settled; 0 if there is none. */
+    /** Returns the number of the oldest unsettled message, or 0 if there is none. */
     public long oldestUnsettledNumber() {
         return unsettled.isEmpty() ? 0 : unsettled.firstKey();
     }
 
-    /** How many have no answer yet. */
+    /** Returns the number of messages whose reply has not arrived yet. */
     public int unansweredCount() {
         return unsettled.size() - repliedNumbers.size();
     }
@@ -351,12 +379,12 @@ public final class Outbox {
         return unansweredCount() - (unsettled.containsKey(number) && !repliedNumbers.contains(number) ? 1 : 0);
     }
 
-    /** How many are not settled. */
+    /** Returns the number of unsettled messages, including those whose reply has arrived but is not stored yet. */
     public int size() {
         return unsettled.size();
     }
 
-    /** All that is to be stored with the state. */
+    /** Returns the entries that represent the whole outbox, for a snapshot or a durable state. */
     List<DeliveryEntry> allEntries() {
         List<DeliveryEntry> entries = new ArrayList<>();
         if (generation.id() != 0) {

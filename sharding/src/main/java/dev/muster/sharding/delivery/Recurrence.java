@@ -14,13 +14,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The schedule of a repeating reminder: a cron expression in a time zone. Immutable.
  *
- * <p>Clock changes are handled as in cron(8). A job at a fixed time fires at the end of a gap that contains its time,
- * and only in the first pass through a repeated interval. A wildcard job fires whenever the local clock matches.
+ * <p>Clock changes, such as daylight saving time, are handled as in cron(8). If the clock skips a job's fixed time, the
+ * job fires right after the change. If the clock repeats that time, it fires only the first time. A wildcard job fires
+ * whenever the local clock matches.
  *
- * <p>The stored form, such as {@code Europe/Berlin 0 6 * * 1-5}, is shared with earlier releases, so it uses only syntax
- * that they parse. They differ from crontab(5) in one rule: when a day field is a star with a step or a list, they fire
- * if either day field matches. Their reminders keep that meaning. A schedule that needs the rule of crontab(5) instead
- * is marked by a second space after the zone, which earlier releases ignore and preserve.
+ * <p>The stored form, such as {@code Europe/Berlin 0 6 * * 1-5}, must be readable by earlier releases, so it uses only
+ * syntax that they can parse. Those releases differ from crontab(5) in one rule: when a day field is a star with a step
+ * or a list, they fire if either day field matches. Reminders that they stored keep that meaning. A schedule that needs
+ * the crontab(5) rule is marked by a second space after the zone, which earlier releases ignore and preserve.
  */
 public final class Recurrence {
     /** The rarest date, February 29 on a given weekday, can be 40 years away. */
@@ -54,9 +55,9 @@ public final class Recurrence {
     }
 
     /**
-     * Parses the {@linkplain #toStoredText stored form} of this release or an earlier one.
+     * Parses the stored form, as written by this release or an earlier one.
      *
-     * @throws IllegalArgumentException if the text does not have that form
+     * @throws IllegalArgumentException if the text is not in that form
      */
     public static Recurrence fromStoredText(String text) {
         int space = text.indexOf(' ');
@@ -115,7 +116,10 @@ public final class Recurrence {
         return earliest;
     }
 
-    /** Maps each matching local time to exactly one instant. */
+    /**
+     * Returns the next occurrence of a job at a fixed time. Each matching local time maps to exactly one instant, even
+     * across a clock change.
+     */
     private @Nullable Instant nextFixedTimeMatch(CronExpression cron, Instant after, int lastYear) {
         LocalDateTime local = cron.nextMatchAfter(LocalDateTime.ofInstant(after, zone), lastYear);
         while (local != null) {
@@ -131,7 +135,7 @@ public final class Recurrence {
         return null;
     }
 
-    /** Searches each period with a constant offset in turn. */
+    /** Returns the next occurrence of a wildcard job by searching each period with a constant UTC offset in turn. */
     private @Nullable Instant nextWildcardMatch(CronExpression cron, Instant after, int lastYear) {
         ZoneOffset offset = zone.getRules().getOffset(after);
         ZoneOffsetTransition transition = zone.getRules().nextTransition(after);

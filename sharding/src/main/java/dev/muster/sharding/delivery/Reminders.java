@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The reminders of one entity, ordered by the time of their next attempt. A reminder that failed or has to wait is
- * postponed in memory only, so that it does not block the ones behind it. Not thread safe.
+ * postponed so that it does not block the ones behind it. Postponements are kept only in memory. Not thread safe.
  */
 @Pure
 public final class Reminders {
@@ -62,7 +62,7 @@ public final class Reminders {
         }
     }
 
-    /** Returns the reminder that has been ready to fire for longest, or null if none is ready. */
+    /** Returns the reminder that has been due the longest, or null if none is due. */
     public @Nullable Reminder firstDue(long nowMillis) {
         return nextAttemptMillis() > nowMillis ? null : byTime.first().reminder();
     }
@@ -94,7 +94,7 @@ public final class Reminders {
         return byName.containsKey(name);
     }
 
-    /** Returns all reminders, the next one first. */
+    /** Returns all reminders, ordered by their next attempt. */
     public Collection<Reminder> all() {
         return byTime.stream().map(ScheduledAttempt::reminder).toList();
     }

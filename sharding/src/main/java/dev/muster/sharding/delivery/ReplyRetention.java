@@ -3,16 +3,17 @@ package dev.muster.sharding.delivery;
 import java.time.Duration;
 
 /**
- * How long an entity remembers what it has answered.
+ * The limits on an entity's stored replies. The limits of its inbox and outbox are derived from them.
  *
- * @param maxAge {@code muster.once.remember}: after this time an answer is forgotten; from 1 minute to 365 days
- * @param maxReplies {@code muster.once.most}: when there are more answers, the oldest are forgotten; from 1 to 1 000 000
+ * @param maxAge how long a reply is kept, from 1 minute to 365 days; set by {@code muster.once.remember}
+ * @param maxReplies the number of replies above which the oldest are evicted, from 1 to 1,000,000; set by
+ *     {@code muster.once.most}
  */
 public record ReplyRetention(Duration maxAge, int maxReplies) {
-    /** Where nothing is set. */
+    /** The same defaults as in {@code reference.conf}. */
     public static final ReplyRetention DEFAULT = new ReplyRetention(Duration.ofHours(1), 10_000);
 
-    /** All answers of an entity take about as many bytes at most; the oldest are forgotten. */
+    /** The approximate total size of an entity's stored replies above which the oldest are evicted. */
     static final int MAX_BYTES = 8 << 20;
 
     private static final int MAX_REPLIES_PER_DURABLE_ENTITY = 200;
@@ -29,17 +30,20 @@ public record ReplyRetention(Duration maxAge, int maxReplies) {
         }
     }
 
-    /** When an entity remembers messages of more other entities, it asks the senders of the oldest whether it may forget them. */
+    /** Returns the number of senders above which an inbox starts evicting its oldest entries. */
     int maxInboxSenders() {
         return Math.max(MIN_INBOX_SENDERS, maxReplies / 50);
     }
 
-    /** How many messages an entity may have that are not answered: fewer when it writes them with each state. */
+    /**
+     * Returns the maximum number of unanswered outbox messages. It is lower for durable entities, which rewrite the
+     * whole outbox with each state.
+     */
     int maxOutboxMessages() {
         return Math.min(Outbox.MAX_MESSAGES, Math.max(MIN_OUTBOX_MESSAGES, maxReplies));
     }
 
-    /** That of entities which write their answers with each state. */
+    /** Returns the lower limits for a durable entity, which rewrites all of its stored replies with each state. */
     public ReplyRetention forDurableEntity() {
         return new ReplyRetention(maxAge, Math.min(maxReplies, MAX_REPLIES_PER_DURABLE_ENTITY));
     }

@@ -2,14 +2,14 @@ package dev.muster.sharding.delivery;
 
 import com.typesafe.config.Config;
 
-/** Reads how long entities remember answers. */
+/** Reads the {@link ReplyRetention} from the {@code muster.once} settings. */
 public final class ReplyRetentionReader {
     private ReplyRetentionReader() {}
 
     /**
-     * That of a node with a configuration.
+     * Returns the retention limits in a node's configuration.
      *
-     * @throws IllegalArgumentException when a value is out of range
+     * @throws IllegalArgumentException if a value is out of range
      */
     public static ReplyRetention read(Config config) {
         Config once = config.getConfig("muster.once");

@@ -5,16 +5,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The part of a ledger that is not stored: delivery progress and back-off. It is handed from one instance of an entity
- * to the next on the same node, so that a restart or a passivation neither repeats finished deliveries nor resets a
- * back-off. Losing it costs only a retry.
+ * The part of an entity's delivery state that is not stored: delivery progress and backoffs. It is handed from one
+ * instance of an entity to the next on the same node, so that a restart or a passivation neither repeats finished
+ * deliveries nor resets a backoff. Losing it costs only a retry.
  *
- * @param repliedNumbers the numbers of messages whose replies have arrived
+ * @param repliedNumbers the numbers of the messages whose replies have arrived
  * @param postponedReminders the time of each postponed reminder's next attempt, in epoch milliseconds
  */
 public record RetryState(
         List<Long> repliedNumbers, List<FailedMessage> failedMessages, Map<Reminder, Long> postponedReminders) {
-    /** The back-off of the first message to one receiver. */
+    /** The backoff state of the first message in one receiver's queue. */
     public record FailedMessage(long number, int failures, long retryAtNanos) {}
 
     public boolean isEmpty() {

@@ -9,14 +9,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answers that one entity has given to requests with a key. The oldest are forgotten first. As a forgotten key would look
- * new, it keeps the latest first try of those: a key that was tried first at that time or before, and is not there, may have been forgotten.
+ * The stored replies of one entity to requests with an idempotency key. The oldest replies are evicted first.
  *
- * <p>Not thread safe: a {@link DeliveryState} owns it.
+ * <p>A request whose reply was evicted would look new and run twice. To prevent that, this class keeps a watermark just
+ * above the latest first-attempt time of any evicted key. An unknown key whose first attempt was before the watermark
+ * may have been evicted.
+ *
+ * <p>Not thread safe; a {@link DeliveryState} owns it.
  */
 @Pure
 public final class StoredReplies {
-    /** So many keys from clocks that are ahead may be passed over when the oldest are forgotten. */
+    /** Eviction can skip up to this many keys from callers whose clocks are ahead. */
     private static final int MAX_EVICTION_CANDIDATES = 100;
 
     private final ReplyRetention retention;
@@ -24,22 +27,21 @@ public final class StoredReplies {
     private long totalBytes;
     private long evictedBeforeMillis;
 
-    /** An empty one. */
     public StoredReplies(ReplyRetention retention) {
         this.retention = retention;
     }
 
-    /** The answer to the request with a key; null if there is none, or none any more. */
+    /** Returns the stored reply for a key, or null if there is none or it has been evicted. */
     public @Nullable StoredReply find(IdempotencyKey key) {
         return repliesByKey.get(key.text());
     }
 
-    /** Whether the answer to a request that is not there may have been forgotten. */
+    /** Returns whether an unknown key is old enough that its reply may have been evicted. */
     public boolean mayHaveEvicted(IdempotencyKey key) {
         return key.firstTriedMillis() < evictedBeforeMillis;
     }
 
-    /** Takes that keys which were tried first before a time may have been forgotten. */
+    /** Records that keys whose first attempt was before the given time may have been evicted. */
     void raiseEvictionWatermark(long watermarkMillis) {
         evictedBeforeMillis = Math.max(evictedBeforeMillis, watermarkMillis);
     }
@@ -48,7 +50,7 @@ public final class StoredReplies {
         return evictedBeforeMillis;
     }
 
-    /** Takes one that is stored; the oldest may have to go. */
+    /** Adds a reply that has been stored, and evicts old replies to stay within the limits. */
     void add(StoredReply storedReply) {
         StoredReply replaced = repliesByKey.remove(storedReply.key().text());
         totalBytes += storedReply.estimatedBytes() - (replaced == null ? 0 : replaced.estimatedBytes());
@@ -71,7 +73,10 @@ public final class StoredReplies {
         return repliesByKey.values().iterator().next();
     }
 
-    /** To forget a key from a clock that is ahead makes all new keys of others look forgotten until they have caught up, so it stays longer. */
+    /**
+     * Chooses the oldest reply, unless its key comes from a clock that is ahead. Evicting such a key would raise the
+     * watermark into the future, and other callers' new keys would be rejected until their clocks caught up.
+     */
     private StoredReply chooseReplyToEvict() {
         StoredReply oldest = oldestReply();
         if (oldest.key().firstTriedMillis() <= oldest.repliedAtMillis()) {
@@ -94,7 +99,7 @@ public final class StoredReplies {
                 || (totalBytes > ReplyRetention.MAX_BYTES && repliesByKey.size() > 1);
     }
 
-    /** All that are there, the oldest first. */
+    /** Returns all replies, oldest first. */
     List<StoredReply> allReplies() {
         return List.copyOf(repliesByKey.values());
     }

@@ -4,13 +4,12 @@ import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.IdempotencyKey;
 
 /**
- * A request that was answered, and is not to run again.
+ * The stored reply to a request with an idempotency key. A repeated request gets this reply instead of running again.
  *
  * @param requestName the wire name of the request
- * @param repliedAtMillis when it was answered
+ * @param repliedAtMillis the time of the reply, in epoch milliseconds
  */
 public record StoredReply(IdempotencyKey key, String requestName, long repliedAtMillis, EncodedReply answer) {
-    /** About how many bytes it takes. */
     int estimatedBytes() {
         return 100
                 + 2 * key.text().length()

@@ -6,15 +6,19 @@ import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.request.WireFields;
 import java.util.List;
 
-/** An entry in the journal: when entities of a shard are to come into memory, in place of what was said before. */
+/**
+ * A journal event or snapshot of a shard's wake-up schedule. Each entry replaces any earlier wake-up time of its
+ * entity.
+ */
 public record WakeupEntries(String entityType, List<Entry> entries) implements Envelope {
     private static final int MAX_ENTRIES = 10_000_000;
     private static final int MIN_ENTRY_BYTES = 2;
 
     /**
-     * One of them.
+     * The wake-up time of one entity.
      *
-     * @param wakeupMillis {@link WakeupSchedule#NEVER} if it need not come
+     * @param wakeupMillis the time in epoch milliseconds, or {@link WakeupSchedule#NEVER} to remove the entity from the
+     *     schedule
      */
     public record Entry(String entityId, long wakeupMillis) {}
 

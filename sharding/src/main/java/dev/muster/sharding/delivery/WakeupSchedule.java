@@ -12,24 +12,27 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When the entities of one shard are to come into memory by themselves. It is a hint: an entity that has nothing to do then says so. But an entity is here
- * before it stores that it has something to do later, and an entry goes only when the entity itself says when it is wanted next: it has read then what is
- * stored, and nobody else can store anything for it any more.
+ * The times at which the entities of one shard must be activated to fire a reminder or resend an outbox message.
+ *
+ * <p>The schedule may contain unnecessary entries: an entity that is activated with nothing to do simply reports that.
+ * It must never lack an entry, however. An entity therefore registers before it stores future work, and an entry is
+ * postponed or removed only when the entity itself reports its next wake-up time. At that point the entity has
+ * recovered its stored state, and no other instance can write for it anymore.
  *
  * <pre>
- *   enter: WAITING --take: it is time--&gt; WOKEN --next: it has said when--&gt; WAITING, or gone
- *             ^                             |
- *             +------ no answer in time ----+
+ *   register: WAITING --takeNextDue--&gt; ACTIVATED --reschedule--&gt; WAITING, or removed
+ *                ^                         |
+ *                +--- no report in time ---+
  * </pre>
  *
- * <p>Not thread safe: an actor owns it.
+ * <p>Not thread safe; {@link WakeupScheduleActor} owns it.
  */
 @Pure
 public final class WakeupSchedule {
-    /** For an entity that need not come. */
+    /** The wake-up time of an entity that needs no activation. */
     public static final long NEVER = Long.MAX_VALUE;
 
-    /** An entity that has said nothing for so long is woken again. */
+    /** An activated entity that has not reported its next wake-up time within this period is activated again. */
     static final long ACTIVATION_TIMEOUT_MILLIS = 30_000;
 
     private static final int MIN_WRITES_BETWEEN_SNAPSHOTS = 1000;
@@ -37,10 +40,14 @@ public final class WakeupSchedule {
     private final Map<String, Entry> byId = new HashMap<>();
     private final TreeSet<Entry> byTime =
             new TreeSet<>(Comparator.comparingLong(Entry::wakeupMillis).thenComparing(Entry::entityId));
-    /** Until when each may say something, the first one first. */
+    /** The deadline by which each activated entity must report back, earliest first. */
     private final Map<String, Long> activationDeadlines = new LinkedHashMap<>();
 
-    /** An entity is to come at a time, or sooner. True if that is new, so that it must be stored. What is stored of one that was woken is past. */
+    /**
+     * Ensures that an entity is activated no later than the given time. Returns whether the schedule changed and must
+     * be stored. Nothing changes for an entity with a pending activation, because its stored wake-up time is already in
+     * the past.
+     */
     boolean register(String entityId, long wakeupMillis) {
         Entry previous = byId.get(entityId);
         if (previous != null
@@ -51,7 +58,10 @@ public final class WakeupSchedule {
         return true;
     }
 
-    /** An entity in memory says when it is to come next. True if that is new. */
+    /**
+     * Sets the next wake-up time that an active entity has reported, replacing any other. Returns whether the schedule
+     * changed.
+     */
     boolean reschedule(String entityId, long wakeupMillis) {
         activationDeadlines.remove(entityId);
         Entry previous = byId.get(entityId);
@@ -59,7 +69,7 @@ public final class WakeupSchedule {
         return previous == null ? wakeupMillis != NEVER : previous.wakeupMillis() != wakeupMillis;
     }
 
-    /** Takes what is stored. */
+    /** Sets an entity's entry unconditionally, or removes it if its time is {@link #NEVER}. */
     void putEntry(Entry entry) {
         Entry previous = byId.remove(entry.entityId());
         if (previous != null) {
@@ -71,7 +81,10 @@ public final class WakeupSchedule {
         }
     }
 
-    /** The next entity whose time has come; null if there is none. It counts as woken, and comes again unless it says something. */
+    /**
+     * Returns the id of the next entity that is due, or null if there is none. The entity's activation is then pending,
+     * and it becomes due again if it does not report back in time.
+     */
     @Nullable
     String takeNextDue(long nowMillis) {
         if (nextWakeupMillis() > nowMillis) {
@@ -79,22 +92,29 @@ public final class WakeupSchedule {
         }
         String entityId = byTime.first().entityId();
         putEntry(new Entry(entityId, nowMillis + ACTIVATION_TIMEOUT_MILLIS));
-        activationDeadlines.remove(entityId); // it is the last one now
+        activationDeadlines.remove(
+                entityId); // Remove first, so that the entry moves to the end of the insertion order.
         activationDeadlines.put(entityId, nowMillis + ACTIVATION_TIMEOUT_MILLIS);
         return entityId;
     }
 
-    /** An entity could not do what is due. If it was woken, it comes again after a while. */
+    /**
+     * Ends the pending activation of an entity that failed to do its due work. Its entry remains, so it is activated
+     * again later.
+     */
     void onActivationFailed(String entityId) {
         activationDeadlines.remove(entityId);
     }
 
-    /** When the next one is to come; {@link #NEVER} if none is. */
+    /** Returns the earliest wake-up time, or {@link #NEVER} if the schedule is empty. */
     long nextWakeupMillis() {
         return byTime.isEmpty() ? NEVER : byTime.first().wakeupMillis();
     }
 
-    /** How many were woken, and may still say something. */
+    /**
+     * Returns the number of activated entities that have not reported back yet, after dropping those whose deadline has
+     * passed.
+     */
     int countPendingActivations(long nowMillis) {
         Iterator<Long> deadlines = activationDeadlines.values().iterator();
         while (deadlines.hasNext() && deadlines.next() <= nowMillis) {
@@ -103,17 +123,18 @@ public final class WakeupSchedule {
         return activationDeadlines.size();
     }
 
-    /** How many are to come. */
     int size() {
         return byId.size();
     }
 
-    /** After how many writes all of them are to be stored together: so that costs no more than the writes, however many they are. */
+    /**
+     * Returns the number of journal writes after which to save a snapshot. It grows with the schedule, so that
+     * snapshots never cost more than the writes between them.
+     */
     int writesBetweenSnapshots() {
         return Math.max(MIN_WRITES_BETWEEN_SNAPSHOTS, byId.size());
     }
 
-    /** All of them, to be stored. */
     List<Entry> allEntries() {
         return List.copyOf(byTime);
     }

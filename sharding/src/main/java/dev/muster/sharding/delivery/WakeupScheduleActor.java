@@ -32,29 +32,39 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Keeps the {@link WakeupSchedule} of one shard in the journal, and wakes whose time has come, no faster than they get done. Its parent is the shard's owner
- * actor, which starts it where a snapshot shows that there is one, or when it is needed first: so that snapshot is there before anybody relies on it.
+ * Persists the {@link WakeupSchedule} of one shard and activates entities when they are due. A semaphore limits the
+ * number of pending activations, so entities are activated no faster than they finish their work.
+ *
+ * <p>The shard's owner actor is the parent. It starts this actor if the store has a snapshot of the schedule, or on
+ * first use. The snapshot is the only sign that a schedule exists, so no registration is confirmed before the first
+ * snapshot has been saved.
  */
 public final class WakeupScheduleActor extends AbstractPersistentActor {
     private static final Logger LOG = OneLineLogger.of(WakeupScheduleActor.class);
     private static final Duration MIN_TICK_DELAY = Duration.ofMillis(20);
     private static final Duration MAX_TICK_DELAY = Duration.ofMinutes(1);
-    /** What entities say is stored together after this time: until then they would only come once too often. */
+    /**
+     * Reschedules are buffered for this long and then written together. Losing them causes at most an unnecessary
+     * activation.
+     */
     private static final Duration FLUSH_DELAY = Duration.ofSeconds(1);
 
     private final String typeName;
     private final int shard;
     private final Consumer<String> activator;
-    /** How many entities of the node may be woken at a time. */
+    /**
+     * Limits the number of pending activations of this entity type on this node. Shared with the actors of other
+     * shards.
+     */
     private final Semaphore activationPermits;
 
     private final WakeupSchedule schedule = new WakeupSchedule();
     private final List<Entry> bufferedEntries = new ArrayList<>();
-    /** Who has said when to come next, which is not stored yet; and how often. */
+    /** The number of reschedules that have not been stored yet, by entity id. */
     private final Map<String, Integer> unstoredUpdateCounts = new HashMap<>();
-    /** Those who wait only for the first snapshot. */
+    /** Registrations that are in the journal but cannot be confirmed until the first snapshot is saved. */
     private List<Register> awaitingFirstSnapshot = new ArrayList<>();
-    /** So many of the permits are in use here. */
+
     private int heldPermits;
 
     private boolean hasSnapshot;
@@ -62,18 +72,19 @@ public final class WakeupScheduleActor extends AbstractPersistentActor {
     private @Nullable Cancellable tickTimer;
 
     /**
-     * An entity is to come at a time, or sooner.
+     * Requests that an entity be activated no later than the given time.
      *
-     * @param callback told when that is stored, or with what went wrong; not if the actor ends before
+     * @param callback called with null once the entry is stored, or with the cause of a failure; not called if the
+     *     actor stops first
      */
     public record Register(String entityId, long wakeupMillis, Consumer<@Nullable Throwable> callback)
             implements NoSerializationVerificationNeeded {}
 
-    /** An entity that is in memory says when it is to come next, or {@link WakeupSchedule#NEVER}. */
+    /** Reports the next wake-up time of an active entity, or {@link WakeupSchedule#NEVER} if it needs none. */
     public record Reschedule(String entityId, long wakeupMillis)
             implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
 
-    /** An entity could not come into memory, or failed there, so it has not done what may be due. */
+    /** Reports that an entity failed to activate, or failed afterward, so its due work may not have been done. */
     public record ActivationFailed(String entityId)
             implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
 
@@ -90,10 +101,10 @@ public final class WakeupScheduleActor extends AbstractPersistentActor {
     }
 
     /**
-     * How to make one.
+     * Returns the props of the actor for one shard.
      *
-     * @param activator has an entity come into memory and do what is due
-     * @param activationPermits how many entities of the node may be woken at a time
+     * @param activator activates the entity with the given id and runs its due work
+     * @param activationPermits limits the number of pending activations of this entity type on this node
      */
     public static Props props(String typeName, int shard, Consumer<String> activator, Semaphore activationPermits) {
         return Props.create(
@@ -101,14 +112,20 @@ public final class WakeupScheduleActor extends AbstractPersistentActor {
                 () -> new WakeupScheduleActor(typeName, shard, activator, activationPermits));
     }
 
-    /** Asks the store whether a shard has an agenda, which is so if there is a snapshot. The store answers {@code replyTo}. */
+    /**
+     * Requests the latest snapshot of a shard's schedule, which exists only if the shard has a schedule. The snapshot
+     * store replies to the given actor.
+     */
     public static void requestLatestSnapshot(ActorSystem system, String typeName, int shard, ActorRef replyTo) {
         LoadSnapshot request =
                 new LoadSnapshot(persistenceId(typeName, shard), SnapshotSelectionCriteria.latest(), Long.MAX_VALUE);
         Persistence.get(system).snapshotStoreFor("", ConfigFactory.empty()).tell(request, replyTo);
     }
 
-    /** Under which name that of a shard is stored. No entity has such an id: theirs begin with the name of their type. */
+    /**
+     * Returns the persistence id of a shard's schedule. It cannot collide with an entity's persistence id, which begins
+     * with the entity type name.
+     */
     public static String persistenceId(String typeName, int shard) {
         return "$agenda|" + typeName + "|" + shard;
     }
@@ -155,20 +172,20 @@ public final class WakeupScheduleActor extends AbstractPersistentActor {
                         DeleteMessagesSuccess.class,
                         deleted -> deleteSnapshots(
                                 SnapshotSelectionCriteria.create(deleted.toSequenceNr() - 1, Long.MAX_VALUE)))
-                // If something cannot be deleted, the next snapshot tries again.
+                // A failed deletion is retried after the next snapshot.
                 .match(DeleteMessagesFailure.class, failed -> {})
                 .match(DeleteSnapshotsSuccess.class, deleted -> {})
                 .match(DeleteSnapshotsFailure.class, failed -> {})
                 .build();
     }
 
-    /** The actor ends. */
+    /** Only logs the failure, because Pekko stops the actor afterward. */
     @Override
     public void onPersistFailure(Throwable cause, Object event, long sequenceNr) {
         LOG.warn("Failed to store the wake-up schedule of [{}]: [{}]", typeName, cause.toString());
     }
 
-    /** What is in memory is not stored, so another actor begins with what is. */
+    /** Stops the actor, because its state now differs from the journal. Its successor recovers the stored state. */
     @Override
     public void onPersistRejected(Throwable cause, Object event, long sequenceNr) {
         getContext().stop(getSelf());
@@ -176,14 +193,15 @@ public final class WakeupScheduleActor extends AbstractPersistentActor {
 
     private void onRegister(Register register) {
         if (schedule.register(register.entityId(), register.wakeupMillis())) {
-            flushBufferedEntries(); // else what was said before would come after this
+            flushBufferedEntries(); // Flush first, or older reschedules would be stored after this entry and override
+            // it.
             persistEntries(
                     List.of(new Entry(register.entityId(), register.wakeupMillis())),
                     () -> onRegistrationStored(register));
             scheduleNextTick();
         } else {
-            deferAsync(
-                    register, this::onRegistrationStored); // The entry that covers this one may still be being written.
+            // The earlier entry that makes this one redundant may not have been stored yet.
+            deferAsync(register, this::onRegistrationStored);
         }
     }
 
@@ -230,7 +248,7 @@ public final class WakeupScheduleActor extends AbstractPersistentActor {
         });
     }
 
-    /** Wakes those whose time has come, as far as others leave room. */
+    /** Activates the entities that are due, as long as permits are available. */
     private void activateDueEntities() {
         long nowMillis = System.currentTimeMillis();
         releaseUnusedPermits(nowMillis);
@@ -272,8 +290,9 @@ public final class WakeupScheduleActor extends AbstractPersistentActor {
     }
 
     /**
-     * The snapshot may be ahead of what is written, and come late, when another node has the shard. So it has nobody come later than what is stored does:
-     * to come once too often does no harm.
+     * Saves a snapshot of the schedule. The in-memory state can be ahead of the journal, and the snapshot may be stored
+     * after another node has taken over the shard. It must therefore never contain a later wake-up time than the
+     * journal, so entities with unstored reschedules are saved as due now. An unnecessary activation is harmless.
      */
     private void saveScheduleSnapshot() {
         writesSinceSnapshot = 0;

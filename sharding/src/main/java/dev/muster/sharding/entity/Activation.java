@@ -24,36 +24,37 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The mailbox and lifecycle of one entity on the node that owns it. An activation is not an actor, which keeps it small:
- * it is a {@link MailboxRunner} that runs on the entity executor while it has messages, on one thread at a time.
+ * The mailbox and lifecycle of one entity on the node that owns it. An activation is not an actor, which keeps it
+ * small: it is a {@link MailboxRunner} that runs on the entity executor while it has messages, on one thread at a time.
  *
  * <p>An activation outlives the {@link EntityInstance} that holds the user's object. When a handler fails, the instance
- * is discarded and a new one recovers from storage, while the queued messages stay here. When the entity is absent and
- * the mailbox is empty, the mailbox closes and the next request creates another activation. An entity therefore never
- * has two open activations, and needs none while it is not in memory.
+ * is discarded and a new one recovers from storage, while the queued messages stay here. When the entity is inactive
+ * and the mailbox is empty, the mailbox closes and the next request creates another activation. An entity therefore
+ * never has two open activations, and needs none while it is passivated.
  *
  * <pre>
- *             request, wake-up               registered             recovered            persist, save
- *   ABSENT ---------------------&gt; ENTERING -------------&gt; READING ------------&gt; PRESENT ---------------&gt; WRITING
- *    ^  ^                            |                     |   ^                 | | | ^                   |  |
- *    |  |                            |                     |   +-- handler fails-+ | | +----- written -----+  |
- *    |  +---------- failed ----------+---------------------+                       | |                        |
- *    |  +---------- passivated ----------------------------------------------------+ | erase                  |
- *    |  +---------- erased or failed ---------------------------------- FORGETTING &lt;-+                        |
- *    |  +---------- store failed -----------------------------------------------------------------------------+
- *    |
- *    +-- back-off over -- DOWN &lt;-- a start or restart has to wait for its back-off
+ *        request, wake-up         registered           recovered       persist, save
+ * INACTIVE ---------&gt; REGISTERING ---------&gt; RECOVERING ------&gt; ACTIVE -------------&gt; WRITING
+ *  ^  ^                    |                   |   ^            | | | ^                |  |
+ *  |  |                    |                   |   +- handler --+ | | +-- committed ---+  |
+ *  |  +---- failed --------+-------------------+       fails      | |                     |
+ *  |  +---- passivated -------------------------------------------+ | erase               |
+ *  |  +---- erased or failed ---------------------------- ERASING &lt;-+                     |
+ *  |  +---- store failed -----------------------------------------------------------------+
+ *  |
+ *  +-- backoff over -- BACKING_OFF &lt;-- a start or restart has to wait for its backoff
  * </pre>
  *
- * <p>Only remembered entities pass through ENTERING, where they are added to the shard's list, and an entity without
- * storage skips READING. A write that the store refuses restarts the entity, like a failed handler.
+ * <p>Only remembered entities pass through REGISTERING, where they are added to the shard's list, and an entity without
+ * storage skips RECOVERING. A write that the store rejects restarts the entity, like a failed handler.
  *
- * <p>Messages are handled only in PRESENT. While the entity waits for a store, they wait in a bounded {@link Stash}; in
- * DOWN, requests are refused. A request that has to wait for stored messages blocks later asks and tells in a
+ * <p>Messages are handled only in ACTIVE. While the entity waits for a store, they wait in a bounded {@link Stash}; in
+ * BACKING_OFF, requests are rejected. A request that has to wait for outbox messages blocks later asks and tells in a
  * {@link Backlog}, while other inputs still run.
  *
- * <p>A wake-up and a query about a stored message only probe an absent entity: they read its ledger, and go from READING
- * back to ABSENT unless it has work to do. So neither runs {@code onActivate} nor makes an erased entity remembered.
+ * <p>A wake-up and a settlement query (a receiver asking whether an outbox message may still be resent) only probe an
+ * inactive entity: they read its delivery state, and go from RECOVERING back to INACTIVE unless it has work to do. So
+ * neither runs {@code onActivate} nor makes an erased entity remembered.
  *
  * <p>Thread-safe methods are documented as such. All others must be called by the thread that runs the activation.
  */
@@ -73,24 +74,33 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     private @Nullable EvictionEntry<Activation> evictionEntry;
 
     private @Nullable Stash stash;
-    /** The asks and tells behind a request that has to wait; null if none does. */
+    /** The asks and tells queued behind a blocked request. Null if no request is blocked. */
     private @Nullable Backlog backlog;
     /** Null until the handler of a stored message has failed. */
     private @Nullable FailedMessages failedMessages;
-    /** The command to leave memory that came while it was busy; carried out as soon as nothing waits. */
+    /** A passivation command that arrived while the entity was busy. It is carried out once no messages are waiting. */
     private @Nullable LifecycleCommand pendingPassivation;
 
-    /** Written by many threads without synchronization: {@link PassivationPolicy} can bear a value that is a little wrong. */
+    /**
+     * Written by many threads without synchronization, because {@link PassivationPolicy} tolerates slightly inaccurate
+     * values.
+     */
     private long lastUsedNanos;
 
     private int uses;
-    /** {@link #uses} when the mailbox was emptied last, less the requests in the stash: the difference is about how many requests wait now. */
+    /**
+     * The value of {@link #uses} when the mailbox was last drained, minus the stashed requests. The difference from
+     * {@link #uses} estimates the queue length.
+     */
     private int usesAtLastDrain;
 
-    /** It has failed, and handled nothing since. */
+    /** Whether the entity has failed and has not handled an input successfully since. */
     private boolean isOnFailureStreak;
 
-    /** The entity is being read for a wake-up or an internal query, and is activated only if it turns out to have work. */
+    /**
+     * Whether the entity is being recovered only for a wake-up or a settlement query. It is activated only if it turns
+     * out to have work.
+     */
     private boolean isProbing;
 
     private enum State {
@@ -102,16 +112,16 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         WRITING,
         /** The entity's stored data is being erased. */
         ERASING,
-        /** The entity is waiting for its restart back-off to end. */
+        /** The entity is waiting for its restart backoff to end. */
         BACKING_OFF
     }
 
-    /** It is time for something that it wants to be reminded of, or owes others. */
+    /** The message that makes the entity fire its due reminders and resend its outbox. */
     private enum Wakeup {
         INSTANCE
     }
 
-    /** It is on the agenda of its shard, so the write may begin; or it could not be put there. */
+    /** The result of storing the entity's wake-up time. On success, the write that was waiting for it can start. */
     private record WakeupRegistered(
             EntityStorage originStorage,
             Runnable write,
@@ -151,7 +161,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         return current == null ? null : current.behavior().sideEffects().currentRequest();
     }
 
-    /** What it does now, as a clause. For any thread, which may be told what it did a moment ago. */
+    /** Describes what the entity is doing, for the message of an ask timeout. Thread safe; the result may be stale. */
     String describeProgress() {
         return switch (state) {
             case INACTIVE, REGISTERING, RECOVERING -> "the entity is being activated";
@@ -162,7 +172,10 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         };
     }
 
-    /** Takes a request, from any thread; false when this activation is not in use any more. */
+    /**
+     * Enqueues a request, or rejects it if the mailbox is full. Returns false if this activation is closed. Thread
+     * safe.
+     */
     public boolean deliver(RequestDelivery delivery) {
         lastUsedNanos = entities.coarseNanos();
         uses++;
@@ -173,7 +186,10 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         return tell(delivery);
     }
 
-    /** An answer may run user code, so another thread gives it: the caller is inside the shard's gate, and a hand-off waits until it has left. */
+    /**
+     * Rejects an ask on another thread, because completing it may run user callbacks. The calling thread is inside the
+     * shard's gate, and a hand-off waits for it to exit.
+     */
     private void rejectOverloaded(RequestDelivery delivery) {
         Runnable rejection = () -> entities.rejector().rejectOverloaded(delivery, entities.maxQueuedRequests());
         if (delivery.replyTo().isOneWay()) {
@@ -183,12 +199,15 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         }
     }
 
-    /** Has it come into memory, if it is not there, and do what is due. From any thread; false when this activation is not in use any more. */
+    /**
+     * Activates the entity if needed, then fires due reminders and resends its outbox. Returns false if this activation
+     * is closed. Thread safe.
+     */
     public boolean requestWakeup() {
         return tell(Wakeup.INSTANCE);
     }
 
-    /** Has it put on the agenda of its shard, and begins a write then. */
+    /** Stores a wake-up time in the shard's wake-up schedule, and starts the write only after that has succeeded. */
     void registerWakeupThenWrite(long wakeupMillis, Runnable write) {
         EntityStorage originStorage = storage;
         shard.ownerActor()
@@ -198,22 +217,25 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
                         ActorRef.noSender());
     }
 
-    /** Makes sure that the agenda wakes the entity no later than this, without waiting for the entry to be stored. */
+    /** Ensures that the entity is woken no later than the given time, without waiting for the schedule to be stored. */
     void ensureWakeup(long wakeupMillis) {
         shard.ownerActor().tell(new WakeupScheduleActor.Register(id, wakeupMillis, failure -> {}), ActorRef.noSender());
     }
 
-    /** Says when it is to come next by itself. */
+    /** Replaces the entity's entry in the shard's wake-up schedule with the given time. */
     void rescheduleWakeup(long wakeupMillis) {
         shard.ownerActor().tell(new WakeupScheduleActor.Reschedule(id, wakeupMillis), ActorRef.noSender());
     }
 
-    /** It could not do what may be due. If the agenda had it come for that, it does so again after a while. */
+    /**
+     * Reports that the entity could not do its due work. If a scheduled wake-up activated it, that wake-up is repeated
+     * after a delay.
+     */
     private void retryWakeupLater() {
         shard.ownerActor().tell(new WakeupScheduleActor.ActivationFailed(id), ActorRef.noSender());
     }
 
-    /** Tells it something after a while. */
+    /** Enqueues a message in this mailbox after a delay. */
     Cancellable tellAfter(Duration delay, Object message) {
         return entities.scheduleOnce(delay, () -> tell(message));
     }
@@ -222,14 +244,14 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         return shard.deliveryProgress();
     }
 
-    /** While a timer runs, the entity is in use: its request would be lost with it. */
+    /** An entity with a running timer always counts as just used, because passivation would cancel the timer. */
     @Override
     public long lastUsedNanos() {
         EntityInstance current = instance;
         return current != null && current.hasTimers() ? entities.coarseNanos() : lastUsedNanos;
     }
 
-    /** A timer is over. */
+    /** Restarts the idle timeout. Called when a timer ends. */
     void markUsed() {
         lastUsedNanos = entities.coarseNanos();
     }
@@ -268,7 +290,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         shard.onActivationClosed(this);
     }
 
-    /** What the user's code throws does not come here: the behavior sees to it. */
+    /** Exceptions from user code do not reach this method, because the behavior catches them. */
     @Override
     void receive(Object message) {
         try {
@@ -276,7 +298,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
             if (backlog != null) {
                 drainBacklogAndStash();
             }
-        } catch (Throwable thrown) { // else nobody would ever run it again
+        } catch (Throwable thrown) { // An escaping exception would leave the mailbox unscheduled forever.
             LOG.error("Failed to process a message for [{}]; stopping the entity", label(), thrown);
             abort(thrown);
         }
@@ -304,10 +326,10 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     }
 
     /**
-     * The outcome of a read or a write; that of an earlier instance is ignored. Reports from {@link EntityStorage#NONE} say whether the entity has been put on
-     * the list of remembered entities, or taken off it.
+     * Handles the result of a read or a write, and ignores results for an earlier instance. A result from
+     * {@link EntityStorage#NONE} is about adding the entity to the list of remembered entities or removing it.
      */
-    @SuppressWarnings("ReferenceEquality") // the instance's own storage, not one like it
+    @SuppressWarnings("ReferenceEquality") // identity tells the current instance's storage from an earlier one
     private void onStorageResult(Report report) {
         boolean isAwaitingRememberedList = state == State.REGISTERING || state == State.ERASING;
         if (report.from() != storage || (storage == EntityStorage.NONE && !isAwaitingRememberedList)) {
@@ -330,8 +352,11 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         drainBacklogAndStash();
     }
 
-    /** Begins the write that has waited for the agenda. If the agenda could not be written, nothing is. */
-    @SuppressWarnings("ReferenceEquality") // the instance's own storage, not one like it
+    /**
+     * Starts the write that was waiting for its wake-up time to be stored. If that failed, the write is treated as
+     * rejected.
+     */
+    @SuppressWarnings("ReferenceEquality") // identity tells the current instance's storage from an earlier one
     private void onWakeupRegistered(WakeupRegistered registration) {
         if (registration.originStorage() != storage || state != State.WRITING) {
             return;
@@ -353,7 +378,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         resetFailureStreak();
     }
 
-    /** A failure that comes after this is not in a row with those before. */
+    /** Resets the restart backoff after the entity has handled an input successfully. */
     private void resetFailureStreak() {
         if (isOnFailureStreak) {
             isOnFailureStreak = false;
@@ -435,7 +460,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
             if (message == Wakeup.INSTANCE && requireInstance().hasLease()) {
                 entities.inputDispatcher().onWakeup(requireInstance());
             } else if (message == Wakeup.INSTANCE) {
-                retryWakeupLater(); // when its node has a lease
+                retryWakeupLater(); // The node has no lease now.
             } else if (message == LifecycleCommand.PASSIVATE || message == LifecycleCommand.EVICT) {
                 passivate((LifecycleCommand) message);
             } else {
@@ -449,12 +474,10 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         }
     }
 
-    /** The instance has begun a write. */
     void onWriteStarted() {
         state = State.WRITING;
     }
 
-    /** The instance has begun to erase what is stored. */
     void onErasureStarted() {
         state = State.ERASING;
     }
@@ -508,7 +531,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         }
     }
 
-    /** Answers everybody who waits. */
+    /** Removes all requests from the backlog and the stash, and passes each to {@code answer}. */
     private void answerQueuedRequests(Consumer<RequestDelivery> answer) {
         Backlog blocked = backlog;
         backlog = null;
@@ -522,7 +545,10 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         }
     }
 
-    /** Only a request brings an entity into memory, or {@link LifecycleCommand#ACTIVATE} unless its shard is about to stop. */
+    /**
+     * Starts the entity for a request. A wake-up or {@link LifecycleCommand#ACTIVATE} also starts it, unless the shard
+     * is stopping. Other messages are dropped.
+     */
     private void receiveWhileInactive(Object message) {
         isProbing = message == Wakeup.INSTANCE || isSettlementQuery(message);
         if (message instanceof RequestDelivery delivery) {
@@ -560,7 +586,12 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         return shard.isRemembered() && !isProbing;
     }
 
-    /** Starts the entity because of what has that trace context, or stays down; the failure if it failed at once. */
+    /**
+     * Starts the entity, or begins its backoff if it has failed recently.
+     *
+     * @param trace the trace context of the input that caused the start
+     * @return the cause if the start failed synchronously, and otherwise null
+     */
     private @Nullable Throwable startOrBackOff(String trace) {
         FailureStreak streak = entities.restartTracker().failureStreak(id);
         long nowNanos = System.nanoTime();
@@ -583,13 +614,16 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         shard.ownerActor().tell(new RememberedEntitiesActor.Add(this), ActorRef.noSender());
     }
 
-    /** Begins a new instance with what is stored. */
+    /**
+     * Creates a new instance and starts its recovery. Returns the cause if that failed synchronously, and otherwise
+     * null.
+     */
     private @Nullable Throwable createAndRecoverInstance(String trace) {
         EntityInstance created;
         try {
             storage = entities.openStorage(this, shard.ownerActor());
             created = new EntityInstance(this, entities, storage);
-        } catch (Throwable thrown) { // whatever the user's constructor throws
+        } catch (Throwable thrown) { // The user's constructor may throw anything.
             return onStartFailed(thrown);
         }
         instance = created;
@@ -606,7 +640,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         return null;
     }
 
-    /** It is on the list of remembered entities, or has read what is stored, or that has failed. */
+    /** Continues the start after registering as a remembered entity, or recovery, has succeeded or failed. */
     private void onStartupStepCompleted(Report report) {
         if (report.result() != Result.SUCCEEDED) {
             rejectQueuedIfStartFailed(onStartFailed(report.causeOrDefault()));
@@ -669,17 +703,20 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         return null;
     }
 
-    /** It could not start. A remembered entity tries again by itself, others with the next request. */
+    /**
+     * Handles a failed start and returns its cause. A remembered entity retries by itself; any other retries on its
+     * next request.
+     */
     private Throwable onStartFailed(Throwable cause) {
         isProbing &= !hasQueuedInputRequiringActivation();
         if (isOnFailureStreak || cause instanceof NotOwner) {
             LOG.warn("{} could not start: [{}]", label(), cause.toString());
-        } else { // the stack is worth its lines once
+        } else { // Log the stack trace only for the first failure of a streak.
             LOG.warn("{} could not start", label(), cause);
         }
         if (cause instanceof NotOwner && !shouldBeRemembered()) {
             retryWakeupLater();
-            deactivate(); // that was no failure of the entity's
+            deactivate(); // A missing lease is not the entity's failure, so there is no backoff.
         } else {
             deactivateAfterFailure();
         }
@@ -692,7 +729,10 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         }
     }
 
-    /** It is not known what is stored, and this node may not be the owner any more: the entity leaves memory. */
+    /**
+     * Deactivates the entity after a storage failure, because the stored state is unknown and this node may no longer
+     * be the owner.
+     */
     private void onStorageFailed(Throwable cause) {
         String store = storage == EntityStorage.NONE ? "the list of remembered entities" : storage.displayName();
         LOG.warn("Deactivating [{}] because {} failed: [{}]", label(), store, cause.toString());
@@ -714,8 +754,8 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     }
 
     /**
-     * Restarts a failed entity from its stored state, at once or after a back-off. A stored message, reply handler or
-     * reminder backs off by itself, so its failure does not keep the entity from serving everything else.
+     * Restarts a failed entity from its stored state, immediately or after a backoff. Outbox messages, reply handlers
+     * and reminders have their own backoff, so their failure does not keep the entity from serving everything else.
      */
     private void restartAfterFailure(EntityFailure failure) {
         LOG.warn("{}", failure.getMessage(), failure.getCause());
@@ -741,7 +781,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         }
     }
 
-    /** Stays down for as long as its failures demand, and then gets the command {@code commandAfterBackoff}. */
+    /** Enters the backoff state and schedules {@code commandAfterBackoff} for the end of the backoff. */
     private void startBackoff(FailureStreak streak, long nowNanos, LifecycleCommand commandAfterBackoff) {
         state = State.BACKING_OFF;
         tellAfter(Duration.ofNanos(Math.max(1, streak.restartAtNanos() - nowNanos)), commandAfterBackoff);
@@ -758,7 +798,9 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         }
     }
 
-    /** Nothing is stored any more; then it must not come back by itself, either. */
+    /**
+     * Completes an erasure. A remembered entity is first removed from the shard's list, so that it is not reactivated.
+     */
     private void onErased() {
         if (storage != EntityStorage.NONE && shard.isRemembered()) {
             storage.close();
@@ -768,7 +810,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         }
         try {
             requireInstance().onErased();
-        } catch (EntityFailure failure) { // its caller knows
+        } catch (EntityFailure failure) { // The caller has already received the failure.
             LOG.warn("[{}] was erased, but its thenReply or thenRun function failed", label(), failure.getCause());
         }
         rescheduleWakeup(WakeupSchedule.NEVER);
@@ -776,7 +818,9 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         restartAfterErasure();
     }
 
-    /** Those who wait, if any, find the entity as it was at first. */
+    /**
+     * Drops the erased instance. If requests are queued, starts a new instance with the initial state to handle them.
+     */
     private void restartAfterErasure() {
         LifecycleCommand command = pendingPassivation;
         deactivate();
@@ -794,7 +838,10 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         rejectQueuedIfStartFailed(startOrBackOff(TraceContext.NONE));
     }
 
-    /** Leaves memory in good order. */
+    /**
+     * Passivates the entity gracefully. This is postponed while background work, a backlog or unstored delivery
+     * progress remains.
+     */
     private void passivate(LifecycleCommand command) {
         pendingPassivation = null;
         if (command == LifecycleCommand.EVICT && evictionEntry != null && entities.tryCancelEviction(evictionEntry)) {
@@ -807,11 +854,12 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
             return;
         }
         pendingPassivation = command;
-        if (backlog != null) { // It leaves once the backlog is empty.
+        if (backlog != null) { // Passivation continues once the backlog is empty.
             backlog.startHandOffGracePeriod(System.nanoTime());
             return;
         }
-        if (entities.inputDispatcher().storeDeliveryProgress(requireInstance())) { // it leaves once that is written
+        // Passivation continues once that write has committed.
+        if (entities.inputDispatcher().storeDeliveryProgress(requireInstance())) {
             return;
         }
         pendingPassivation = null;
@@ -832,7 +880,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
                 >= entities.typeContext().settings().stopDeadline().toNanos();
     }
 
-    /** Ends at once, whatever it did. */
+    /** Stops the entity immediately, failing any write in progress and all queued requests. */
     private void abort(Throwable cause) {
         if (isWriting()) {
             requireInstance().onWriteFailed("the entity was stopped during the write", cause);
@@ -841,7 +889,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         answerQueuedRequests(entities.rejector()::rejectStopped);
     }
 
-    /** Leaves memory. Another instance may come in its place. */
+    /** Drops the instance and returns to the inactive state, from which a new instance can be started. */
     private void deactivate() {
         closeInstance();
         state = State.INACTIVE;

@@ -6,9 +6,12 @@ import dev.muster.sharding.observation.TraceContext;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What an instance is at, as far as somebody times or traces it: a request with its write, or its recovery. Not thread safe: the instance owns it. */
+/**
+ * The timer and span of an entity instance's current request, including its write, or of its recovery. Not thread safe:
+ * the instance owns it.
+ */
 final class ActiveObservation {
-    /** Nobody does; it never changes. */
+    /** The immutable no-op used when neither metrics nor tracing observe the work. */
     static final ActiveObservation NONE = new ActiveObservation(null);
 
     private final @Nullable ObservedActivity activity;
@@ -22,12 +25,12 @@ final class ActiveObservation {
         return activity == null ? NONE : new ActiveObservation(activity);
     }
 
-    /** Runs code of the user. */
+    /** Runs user code with the span as the current trace context. */
     <T> T runInScope(Supplier<T> userCode) {
         return activity == null ? userCode.get() : activity.runInSpan(userCode);
     }
 
-    /** A write begins; returns the trace context for the messages and reminders in it. */
+    /** Starts observing a write, and returns the trace context to store with its messages and reminders. */
     String beginWrite() {
         if (activity == null) {
             return TraceContext.NONE;
@@ -36,7 +39,7 @@ final class ActiveObservation {
         return ObservedActivity.traceContextOf(writeActivity);
     }
 
-    /** The write has so many bytes of events or state. */
+    /** Records the encoded size of the write's events or state. */
     void recordWriteSize(int bytes) {
         if (writeActivity != null) {
             writeActivity.setSizeBytes(bytes);
@@ -49,13 +52,13 @@ final class ActiveObservation {
         }
     }
 
-    /** The wait for a pipe begins; null if nobody traces it. */
+    /** Starts the span that covers the wait for a pipe. Returns null if it is not traced. */
     @Nullable
     ObservedActivity beginPipe() {
         return activity == null ? null : activity.startPipe();
     }
 
-    /** It is over, and so is a write that has not been committed. */
+    /** Ends the observation, including that of a write that has not committed. */
     void end(Result result, @Nullable Throwable cause) {
         if (writeActivity != null) {
             writeActivity.end(result, cause);

@@ -18,21 +18,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The asks and tells of one entity that queue up behind a blocked request. A request is blocked when the outbox is
- * full, or when it erases the entity while stored messages are in flight. Stored messages, replies and reminders never
- * enter the backlog, because they can be what ends the wait.
+ * full, or when it erases the entity while outbox messages are in flight. Outbox messages, their replies and reminders
+ * never enter the backlog, because handling them may be what unblocks it.
  *
- * <p>Requests leave in their order of arrival, either to be handled or to fail with nothing done. They are not sent
- * back for a retry, which could arrive behind a later request. Every wait ends:
+ * <p>Requests are removed in arrival order, either to be handled or to fail without any effect. They are not returned
+ * to the sender for a retry, which could arrive behind a later request. Every wait is bounded:
  *
  * <ul>
- *   <li>An ask fails shortly before its caller's timeout, so the caller learns that nothing was done.
- *   <li>A blocked tell is dropped when the backlog has not moved for the type's ask timeout.
- *   <li>When the backlog is stalled and an ask of another class has used half of its time, the blocked requests ahead of
- *       it fail. This keeps an entity readable while one of its receivers is down.
+ *   <li>An ask fails shortly before its caller's timeout, so the caller gets a definite failure and not a timeout.
+ *   <li>A blocked one-way request is dropped when the backlog has made no progress for the type's ask timeout.
+ *   <li>When the backlog is stalled and an ask of another class has used half of its time, the blocked requests ahead
+ *       of it fail. This keeps an entity readable while one of its receivers is down.
  *   <li>When the shard moves, blocked requests fail after a short grace period.
  * </ul>
  *
- * <p>{@code once} sends a request as a series of short attempts. Its place is reserved between two attempts.
+ * <p>{@code once} sends a request as a series of short attempts. Its position is reserved between two attempts.
  *
  * <p>Not thread safe: the entity's activation owns it.
  */
@@ -44,7 +44,9 @@ final class Backlog {
     private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
     /** A backlog that has not moved for this long is stalled. */
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
-    /** Longer than the longest pause between two attempts of {@code once}. */
+    /**
+     * How long a request's position is reserved. Longer than the longest backoff between two attempts of {@code once}.
+     */
     private static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long HAND_OFF_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -55,7 +57,10 @@ final class Backlog {
     private final Set<Entry> queue = new LinkedHashSet<>();
     private final Set<Entry> asks = new LinkedHashSet<>();
     private final Map<String, Entry> byKey = new HashMap<>();
-    /** The keys that lost their reserved place, each with the time until which its next attempt must fail. */
+    /**
+     * The idempotency keys that lost their reserved position, each with the time until which its next attempt must
+     * fail.
+     */
     private final Map<String, Long> overtakenKeys = new HashMap<>();
 
     /** The request that {@link #poll} returned last. It stays first in the queue until it is known not to block. */
@@ -67,7 +72,7 @@ final class Backlog {
     private String reason = "";
     private boolean isErasure;
     private long lastProgressNanos;
-    /** The ask for which blocked requests are being failed. */
+    /** An ask that has waited too long. The blocked requests ahead of it are failed so that it can run. */
     private @Nullable Entry urgentAsk;
 
     private boolean isClosing;
@@ -77,7 +82,10 @@ final class Backlog {
         private RequestDelivery delivery;
         private long expiresAtNanos;
         private long urgentAtNanos;
-        /** The attempt has failed, and the place is kept for the next one. */
+        /**
+         * Whether the last attempt of this {@code once} request has failed and its position is reserved for the next
+         * attempt.
+         */
         private boolean isReserved;
 
         Entry(RequestDelivery delivery) {
@@ -99,8 +107,8 @@ final class Backlog {
     /**
      * Creates an empty backlog.
      *
-     * @param askTimeout applies to tells, and to asks whose timeout is unknown
-     * @param onFailure receives each request that leaves unhandled, with the text for its caller
+     * @param askTimeout applies to one-way requests, and to asks whose timeout is unknown
+     * @param onFailure receives each request that is removed unhandled, with the error text for its caller
      */
     Backlog(Duration askTimeout, int maxRequests, BiConsumer<RequestDelivery, String> onFailure, long nowNanos) {
         this.askTimeoutNanos = askTimeout.toNanos();
@@ -157,7 +165,9 @@ final class Backlog {
         isUnblocked = () -> true;
     }
 
-    /** Returns the next request to handle, or null if none can be. Call {@link #block} if it turns out to be blocked. */
+    /**
+     * Returns the next request to handle, or null if none can be. Call {@link #block} if it turns out to be blocked.
+     */
     @Nullable
     RequestDelivery poll(long nowNanos) {
         finishRunning(nowNanos);
@@ -194,7 +204,10 @@ final class Backlog {
         return null;
     }
 
-    /** Fails the asks that have run out of time, and looks for one that should not wait any longer. */
+    /**
+     * Fails the asks that have timed out. If the backlog is stalled, selects an ask that may overtake the blocked
+     * requests.
+     */
     void tick(long nowNanos) {
         finishRunning(nowNanos);
         List.copyOf(asks).forEach(ask -> removeIfExpired(ask, nowNanos));
@@ -253,7 +266,10 @@ final class Backlog {
         }
     }
 
-    /** Returns whether an ask has been removed because its time is up. */
+    /**
+     * Fails an ask whose time is up, and returns whether it was removed. A {@code once} request stays in the queue to
+     * reserve its position.
+     */
     private boolean removeIfExpired(Entry entry, long nowNanos) {
         boolean isLate = nowNanos - entry.expiresAtNanos >= 0
                 || (!entry.isReserved && entry.delivery.replyTo().isFinished());

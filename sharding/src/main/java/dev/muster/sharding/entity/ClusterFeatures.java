@@ -1,19 +1,24 @@
 package dev.muster.sharding.entity;
 
-/** What the cluster and its store are able to, so that something may be stored and sent. */
+/**
+ * The features that all members and the store support. Data that needs a missing feature must not be stored or sent.
+ */
 public interface ClusterFeatures {
-    /** The answers that entities remember. */
+    /** Returns whether all members can read stored replies to idempotent requests. */
     boolean supportsStoredReplies();
 
-    /** Messages that are stored before they are sent, and reminders. */
+    /** Returns whether all members can read outbox messages and reminders. */
     boolean supportsOutboxAndReminders();
 
-    /** Trace contexts that are stored with these. */
+    /** Returns whether all members can read the trace contexts stored with outbox messages and reminders. */
     default boolean supportsStoredTraces() {
         return true;
     }
 
-    /** Whether the store refuses events of a former owner of an entity of this type at once. */
+    /**
+     * Returns whether the store rejects a former owner's events for this entity type at write time, as opposed to
+     * detecting them at recovery.
+     */
     default boolean supportsJournalFence(String typeName) {
         return true;
     }

@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the pending messages and reminders of one shard's entities across passivations and restarts, for as long as
- * the shard stays on this node. Only entities with pending work have an entry. Their scheduled wake-up replaces it.
- * Thread safe.
+ * Tracks the unanswered messages and the retry state of one shard's entities across passivations and restarts, for as
+ * long as the shard stays on this node. Only entities with pending work have an entry, and it is replaced when their
+ * scheduled wake-up activates them. Thread safe.
  */
 final class DeliveryProgress {
     private final Map<String, UnansweredMessages> unanswered = new ConcurrentHashMap<>();
@@ -47,7 +47,7 @@ final class DeliveryProgress {
         return retries.remove(entityId);
     }
 
-    /** Removes an entity that was erased, or that recovered without a ledger. */
+    /** Removes an entity that was erased, or that recovered without delivery state. */
     void remove(String entityId) {
         setUnanswered(entityId, null);
         retries.remove(entityId);

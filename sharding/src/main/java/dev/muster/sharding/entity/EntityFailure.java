@@ -1,6 +1,6 @@
 package dev.muster.sharding.entity;
 
-/** The user's code failed; the entity starts again from its stored state. */
+/** Thrown when user code has failed, so that the activation restarts the entity from its stored state. */
 final class EntityFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -26,19 +26,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * One instance of an entity, from its recovery until it fails or is passivated. It holds the input being handled, carries
- * out the behavior's outputs for that input, and answers the caller. A failure of user code is thrown as
+ * One instance of an entity, from its recovery until it fails or is passivated. It holds the input being handled,
+ * performs the behavior's outputs for that input, and replies to the caller. A failure of user code is thrown as
  * {@link EntityFailure}, and the activation then restarts the entity. The input that caused the failure has been
  * discarded by then, so it cannot fail the entity twice.
  *
  * <p>Calls go in one direction. {@link InputDispatcher} decides which handler an input runs, and calls this class. This
  * class calls the collaborators that own the state of each feature: {@link RunningTimers}, {@link MessageRelay},
- * {@link DeferredReplies} and {@link ActiveObservation}. They are created on first use, because most entities need none of them. They never
- * run a handler themselves, but put an input into the activation's mailbox.
+ * {@link DeferredReplies} and {@link ActiveObservation}. They are created on first use, because most entities need none
+ * of them. They never run a handler themselves, but put an input into the activation's mailbox.
  *
- * <p>An entity does nothing while its node has no lease, as it may live elsewhere already: requests are refused, timers and pipes
- * wait. When the lease ends while it is at work, what it decides is void, and it starts again from what is stored; only what the journal
- * has taken is answered, as nobody else could have written it.
+ * <p>An entity does nothing while its node has no lease, because it may already be active on another node: requests are
+ * rejected, and timers and pipes wait. If the lease expires while a handler runs, the handler's outputs are discarded
+ * and the entity restarts from its stored state. Only a write that the journal has committed is still acknowledged,
+ * because the journal fence proves that no other owner wrote before it.
  *
  * <p>Not thread safe: the entity's activation owns it.
  */
@@ -50,23 +51,26 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     private final Activation activation;
     private final EntityStorage storage;
     private final NodeLease lease;
-    /** The message in hand, as it came: a {@link RequestDelivery}, whose sender may wait for an answer, or one of its own, such as {@link TimerFired}. */
+    /**
+     * The input being handled: a {@link RequestDelivery}, whose sender may be waiting for a reply, or an internal input
+     * such as {@link TimerFired}.
+     */
     private @Nullable Object currentInput;
-    /** Begins the write that the outputs in hand end with. */
+    /** The encoded write that the current outputs end with. Null once it has been started. */
     private EntityStorage.@Nullable EncodedWrite encodedWrite;
 
     private ActiveObservation observation = ActiveObservation.NONE;
 
     private @Nullable Throwable failure;
-    /** Null as long as it never had one, as most entities; so are the next two. */
+    /** Null until first used, like the next two fields. */
     private @Nullable RunningTimers timers;
-    /** What it remembers beside its state, and sends to others. */
+    /** Holds the delivery state and sends the outbox. */
     private @Nullable MessageRelay relay;
-    /** What is to be answered later. */
+
     private @Nullable DeferredReplies deferredReplies;
-    /** Nothing is left of the entity that this was. */
+    /** Whether the entity's stored data has been erased. */
     private boolean isErased;
-    /** The latest input was a stored message, a reply to one or a reminder, which have their own back-off. */
+    /** Whether the latest input was an outbox message, a reply to one, or a reminder. These have their own backoff. */
     private boolean isHandlingStoredWork;
 
     EntityInstance(Activation activation, LocalEntities entities, EntityStorage storage) {
@@ -130,18 +134,18 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         return isHandlingStoredWork;
     }
 
-    /** It begins to read what is stored, because of a request with a trace context. */
+    /** Starts the timer and span for recovery, in the trace of the request that triggered it. */
     void beginRecoveryObservation(String trace) {
         observation = ActiveObservation.of(entities.observer().startRecovery(activation.entityId(), trace));
     }
 
-    /** Has the entity's code decide on a request, which lasts until that is answered. */
+    /** Runs a handler inside a new timer and span, which stay open until the input has been completed. */
     <T> T observeHandler(Class<?> request, String trace, Supplier<T> userCode) {
         observation = ActiveObservation.of(entities.observer().startHandling(activation.entityId(), request, trace));
         return observation.runInScope(userCode);
     }
 
-    /** What it was at is over. */
+    /** Ends the timer and span of the current request or recovery, if any. */
     void endObservation(Result result, @Nullable Throwable cause) {
         if (observation != ActiveObservation.NONE) {
             observation.end(result, cause);
@@ -154,18 +158,18 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         return currentInput instanceof RequestDelivery delivery && delivery.isFromCaller();
     }
 
-    /** Whether this node has a lease now. */
+    /** Returns whether this node holds a valid lease, without which the entity must not act. */
     boolean hasLease() {
         return lease.isValid();
     }
 
-    /** Carries out what a message leads to that is no {@link RequestDelivery}, so that nobody waits for it. */
+    /** Performs the outputs of an input that has no caller, such as a timer, a pipe result or a reminder. */
     void performInternalInput(Object input, List<BehaviorOutput> outputs) {
         currentInput = input;
         performIfLeaseValid(outputs);
     }
 
-    /** Runs the handler of an admitted request, and carries out its outputs. */
+    /** Runs the handler of an admitted request and performs its outputs. */
     void handleRequest(RequestDelivery delivery, Object request) {
         currentInput = delivery;
         ObservedActivity activity =
@@ -198,13 +202,16 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         }
     }
 
-    /** Answers whoever had the entity erased. */
+    /** Marks the instance as erased and replies to the request that erased it. */
     void onErased() {
         isErased = true;
         performOutputs(behavior.onWriteCommitted());
     }
 
-    /** Tells the entity that it has come into memory, or leaves it; returns the failure if its code throws. */
+    /**
+     * Runs {@code onActivate} or {@code onPassivate} and performs its outputs. Returns the exception if the callback
+     * threw, and otherwise null.
+     */
     @Nullable
     Throwable runLifecycleCallback(Function<EntityBehavior, List<BehaviorOutput>> userCode) {
         currentInput = null;
@@ -213,7 +220,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         return failure;
     }
 
-    /** Answers the request in hand with a failure of the journal. */
+    /** Fails the current request because its write failed. */
     void onWriteFailed(String description, Throwable cause) {
         entities.counters().failedWrites.increment();
         endObservation(Result.FAILED, cause);
@@ -224,19 +231,25 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
                         activation.label() + ": " + description + ": " + RequestRejector.describeFailure(cause));
     }
 
-    /** Whether a timer runs. May be read by any thread, which may be told what was. */
+    /** Returns whether any timer is running. Thread safe; the result may be stale. */
     boolean hasTimers() {
         RunningTimers current = timers;
         return current != null && !current.isEmpty();
     }
 
-    /** Whether a pipe is under way, or a message after whose answer the next can go. May be read by any thread, which may be told what was. */
+    /**
+     * Returns whether a pipe is pending or an outbox message is awaiting its reply. Thread safe; the result may be
+     * stale.
+     */
     boolean hasWorkInFlight() {
         MessageRelay current = relay;
         return behavior.hasPendingPipes() || (current != null && current.isSending());
     }
 
-    /** Ends the entity's timers, and lets those ask again whom it wanted to answer later. */
+    /**
+     * Cancels the timers, saves the retry state, and returns requests with deferred replies to their callers for a
+     * retry.
+     */
     void close() {
         behavior.onStopped();
         endObservation(Result.FAILED, null);
@@ -363,7 +376,10 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
                 : delivery.request().getClass();
     }
 
-    /** Whoever asked, who is forgotten with that: an idle entity must not hold what it said last. */
+    /**
+     * Clears the current input and returns where its reply goes. Clearing it keeps an idle entity from retaining its
+     * last request.
+     */
     private ReplyTo finishCurrentInput() {
         ReplyTo replyTo = currentInput instanceof RequestDelivery delivery ? delivery.replyTo() : ReplyTo.IGNORE;
         currentInput = null;
@@ -388,7 +404,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         performOutputs(outputs);
     }
 
-    /** Encodes first what is to be written, so that nothing has been done when that is not possible. */
+    /** Performs the outputs. Any write is encoded first, so that no output has been performed if encoding fails. */
     private void performOutputs(List<BehaviorOutput> outputs) {
         try {
             encodedWrite = WriteEncoder.encode(
@@ -415,7 +431,10 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         }
     }
 
-    /** Postpones the current input, unless it would then block what it is waiting for. */
+    /**
+     * Postpones an input whose write is blocked. If waiting would deadlock, a reply is stored for later handling
+     * instead, and an erasure is rejected.
+     */
     private void postponeBlockedInput(WriteBlockedException blocked) {
         DeliveryTracker tracker = getOrCreateTracker();
         if (currentInput instanceof MessageRelay.SendOutcome sendOutcome) {

@@ -16,16 +16,16 @@ import dev.muster.sharding.storage.TypeStorage;
 import java.util.function.Supplier;
 
 /**
- * All that the entities of one type share.
+ * The configuration and services that all entities of one type share on a node.
  *
- * @param behaviorFactory makes the behavior of a new instance
- * @param messageLimit how large a request or a reply may be
- * @param environment where entities get references to others from
- * @param rollout whether another release serves the type, too
- * @param features what all members can read
- * @param outboxSender takes stored messages to others
- * @param retention how long answers are remembered
- * @param rebuildLimiter lets the node's entities wait for each other when they have a long history to replay
+ * @param behaviorFactory constructs the user's entity and returns its behavior
+ * @param messageLimit the maximum size of a request or a reply
+ * @param environment provides the clock and references to other entities
+ * @param rollout tracks whether another release also hosts this type
+ * @param features the features that all members support
+ * @param outboxSender delivers outbox messages
+ * @param retention how long stored replies are kept
+ * @param rebuildLimiter lets only one entity on the node replay a long event history at a time
  */
 public record EntityTypeContext(
         TypeProtocol protocol,
@@ -38,27 +38,26 @@ public record EntityTypeContext(
         OutboxSender outboxSender,
         ReplyRetention retention,
         RebuildLimiter rebuildLimiter) {
-    /** The entity type's name. */
     public String typeName() {
         return protocol.name();
     }
 
-    /** The behavior of a new instance of an entity, which has no stored state yet. */
+    /** Creates the behavior of a new entity instance, with its initial state. */
     public EntityBehavior createBehavior(String entityId) {
         EntityBehavior behavior = behaviorFactory.get();
         behavior.open(entityId, environment);
         return behavior;
     }
 
-    /** How they are stored. */
     public TypeStorage createStorage() {
         return new TypeStorage(protocol, rollout, settings.snapshots(), rebuildLimiter);
     }
 
     /**
-     * What of a request goes to the entity: itself when nobody can change it and it surely fits, otherwise its encoded form, as if it travelled.
+     * Returns the payload to deliver for a request. An immutable request that is certainly within the size limit is
+     * passed as is. Any other is encoded, as it would be for a remote entity.
      *
-     * @throws UnserializableMessage when it is not a request of this type, or cannot be encoded
+     * @throws UnserializableMessage if the request is not in this type's protocol or cannot be encoded
      */
     public Object toLocalPayload(Object request) {
         return protocol.isImmutableRequest(request.getClass()) && SizeEstimator.isCertainlySmall(request)
@@ -67,9 +66,10 @@ public record EntityTypeContext(
     }
 
     /**
-     * Checks that what entities of the type have remembered stays so: answers, messages of others and to others, reminders.
+     * Checks that a former owner cannot overwrite acknowledged writes of this type. Stored replies, the outbox, the
+     * inbox and reminders depend on that.
      *
-     * @throws IllegalStateException when a former owner could undo it
+     * @throws IllegalStateException if the journal fence is disabled for this type
      */
     public void requireJournalFence() {
         if (protocol.isEventSourced() && !features.supportsJournalFence(typeName())) {
@@ -79,7 +79,7 @@ public record EntityTypeContext(
         }
     }
 
-    /** The encoded form, checked against the limit. */
+    /** Encodes a request and checks it against the size limit. */
     public EncodedValue encodeRequest(Object request) {
         EncodedValue encoded = protocol.encodeRequest(request);
         messageLimit.requireFits(WireNames.displayName(request.getClass()), encoded.cbor());

@@ -1,16 +1,21 @@
 package dev.muster.sharding.entity;
 
 /**
- * An entity in memory, as whoever delivers requests to it keeps note of it. Others write these values while they are read here; a
- * value that is a moment old, or an increment that was lost, does no harm.
+ * The usage statistics of an active entity, as sampled by {@link PassivationPolicy}. Other threads update these values
+ * without synchronization; a slightly stale value or a lost increment is harmless.
  */
 public interface Evictable {
-    /** When it got its last request, had a timer, or came into memory. Never goes back by more than a moment. */
+    /**
+     * Returns when the entity last received a request, had a running timer, or was activated. Races may move it back
+     * slightly.
+     */
     long lastUsedNanos();
 
-    /** How many requests it has got since it came into memory; may wrap. */
+    /** Returns the number of requests since activation. The count may overflow. */
     int uses();
 
-    /** Whether it is neither coming into memory nor leaving it. Only such ones are passivated. */
+    /**
+     * Returns whether the entity may be passivated now: it is fully active and has no pending work that would be lost.
+     */
     boolean isEvictable();
 }

@@ -1,22 +1,25 @@
 package dev.muster.sharding.entity;
 
 /**
- * What {@link PassivationPolicy} knew of one resident when it looked last. Whoever reports that a resident has arrived gets its entry, and passes it when
- * the resident leaves.
+ * The usage of one active entity as {@link PassivationPolicy} last sampled it. The caller receives the entry when it
+ * adds the entity, and passes it back to remove the entity.
  *
- * @param <T> the resident
+ * @param <T> the entity
  */
 public final class EvictionEntry<T extends Evictable> {
     final T entity;
-    /** Decides between residents that are otherwise equal: who came first goes first. */
+    /** Breaks ties: of two otherwise equal entities, the one that was activated first is evicted first. */
     final long arrivalOrder;
 
-    /** It has neither left nor been named, or it was taken back. */
+    /**
+     * False once the entity has been removed or selected for passivation. It becomes true again if the passivation is
+     * canceled.
+     */
     boolean isTracked = true;
 
     long sampledLastUsedNanos;
     int sampledUses;
-    /** The known uses, later ones weighing more. */
+    /** The sampled use count, with recent uses weighted more heavily. */
     double weight;
 
     int positionByUse;
@@ -27,7 +30,7 @@ public final class EvictionEntry<T extends Evictable> {
         this.arrivalOrder = arrivalOrder;
     }
 
-    /** By the last use that is known; never 0 for another entry. */
+    /** Compares by the sampled time of last use. Never returns 0 for two different entries. */
     int compareByLastUse(EvictionEntry<?> other) {
         long differenceNanos = sampledLastUsedNanos - other.sampledLastUsedNanos;
         return differenceNanos == 0 ? Long.compare(arrivalOrder, other.arrivalOrder) : Long.signum(differenceNanos);

@@ -5,11 +5,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Eviction entries ordered by a number each, the lowest first: a binary heap (Williams 1964) in which each entry knows its position, so that any of
- * them can be removed. The numbers are in an array of their own, so that finding a place touches few entries. Numbers are compared by difference:
- * they may be instants of a clock that wraps. Of entries with equal numbers, the one that was used first comes first.
+ * A binary min-heap (Williams 1964) of eviction entries, each with a numeric key. Every entry stores its position, so
+ * any entry can be removed efficiently. The keys are in a separate array, so that sifting touches few entries. They are
+ * compared by difference, because they may be readings of a clock that wraps around. Among equal keys, the least
+ * recently used entry comes first.
  *
- * <p>Grows as needed and never shrinks.
+ * <p>The heap grows as needed and never shrinks.
  */
 abstract class EvictionHeap<T extends Evictable> {
     private static final int INITIAL_CAPACITY = 16;
@@ -17,10 +18,10 @@ abstract class EvictionHeap<T extends Evictable> {
     private long[] keys = new long[INITIAL_CAPACITY];
     private final List<EvictionEntry<T>> entries = new ArrayList<>(INITIAL_CAPACITY);
 
-    /** Where an eviction entry is in this ranking. */
+    /** Returns the entry's index in this heap. */
     abstract int positionOf(EvictionEntry<T> entry);
 
-    /** Notes where an eviction entry is in this ranking. */
+    /** Stores the entry's index in this heap on the entry. */
     abstract void setPosition(EvictionEntry<T> entry, int position);
 
     int size() {
@@ -86,7 +87,7 @@ abstract class EvictionHeap<T extends Evictable> {
         setAt(position, entry, key);
     }
 
-    /** The child that comes first; 0 without children. */
+    /** Returns the index of the smaller child, or 0 if there are no children. */
     private int smallerChildIndex(int position) {
         int left = 2 * position + 1;
         if (left >= entries.size()) {

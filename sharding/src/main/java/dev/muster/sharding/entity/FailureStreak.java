@@ -3,21 +3,25 @@ package dev.muster.sharding.entity;
 import dev.muster.sharding.RestartBackoff;
 
 /**
- * How often an entity has failed in a row, and when it may start again. Instants are those of one clock of nanoseconds with any
- * origin.
+ * The consecutive failures of an entity and its earliest restart time. Times are readings of one nanosecond clock with
+ * an arbitrary origin.
  *
- * <p>Binary exponential back-off, without jitter: an entity has nobody to collide with. What counts as "in a row" is a failure within the longest
- * wait after a restart, with nothing handled between. So an entity that one client in a hundred makes fail is always back at once, and one that fails
- * with each request is tried ever less often.
+ * <p>The backoff is binary exponential and has no jitter, because an entity does not contend with others. A failure
+ * extends the streak if it occurs within the maximum backoff after a restart and nothing was handled successfully in
+ * between. An entity that fails for one client in a hundred therefore always restarts immediately, while one that fails
+ * on every request restarts less and less often.
  *
- * @param count how many failures in a row there were
- * @param restartAtNanos when the entity may start again; without meaning while there was no failure
+ * @param count the number of consecutive failures
+ * @param restartAtNanos the earliest restart time; meaningless if {@code count} is 0
  */
 public record FailureStreak(int count, long restartAtNanos) {
-    /** No failure yet. */
+    /** The streak of an entity that has not failed. */
     public static final FailureStreak NONE = new FailureStreak(0, 0);
 
-    /** With one more failure, at {@code nowNanos}: the first lets the entity start at once, others make it wait. */
+    /**
+     * Returns the streak after another failure. The first failure allows an immediate restart, and later ones impose a
+     * backoff.
+     */
     public FailureStreak withFailure(RestartBackoff backoff, long nowNanos) {
         if (isExpired(backoff, nowNanos)) {
             return new FailureStreak(1, nowNanos);
@@ -25,17 +29,16 @@ public record FailureStreak(int count, long restartAtNanos) {
         return new FailureStreak(count + 1, nowNanos + nextBackoffNanos(backoff));
     }
 
-    /** Whether the entity may start. */
     public boolean canRestart(long nowNanos) {
         return count == 0 || nowNanos - restartAtNanos >= 0;
     }
 
-    /** Whether the last restart is so long ago that the next failure counts as the first. */
+    /** Returns whether the last restart was so long ago that the next failure starts a new streak. */
     public boolean isExpired(RestartBackoff backoff, long nowNanos) {
         return count == 0 || nowNanos - restartAtNanos >= backoff.most().toNanos();
     }
 
-    /** The wait after the failure that follows these: {@code least}, twice that, and so on, at most {@code most}. */
+    /** Returns the backoff for the next failure. It starts at the configured minimum and doubles up to the maximum. */
     private long nextBackoffNanos(RestartBackoff backoff) {
         long minNanos = backoff.least().toNanos();
         long maxNanos = backoff.most().toNanos();

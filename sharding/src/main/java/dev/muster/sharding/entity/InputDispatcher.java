@@ -11,8 +11,8 @@ import dev.muster.sharding.request.SettlementQueryKey;
 import java.util.List;
 
 /**
- * Routes each input of an active entity to its handler: a request, a timer, the result of a pipe, the reply to a stored
- * message, or a wake-up. Without a node lease, requests are refused and the other inputs are tried again later.
+ * Routes each input of an active entity to its handler: a request, a timer, the result of a pipe, the reply to an
+ * outbox message, or a wake-up. Without a node lease, requests are rejected and the other inputs are retried later.
  *
  * <p>There is one for each entity type, and it keeps no state about an entity. Its methods must be called by the thread
  * that runs the instance's activation, and throw {@link EntityFailure} if the entity has to restart.
@@ -53,8 +53,8 @@ final class InputDispatcher {
     }
 
     /**
-     * Starts a write that records answered messages and removed senders. Returns false if there is nothing to store, or
-     * if it cannot be stored now.
+     * Starts a write that records answered outbox messages and senders removed from the inbox. Returns false if there
+     * is nothing to store, or if it cannot be stored now.
      */
     boolean storeDeliveryProgress(EntityInstance instance) {
         MessageRelay relay = instance.relayIfPresent();

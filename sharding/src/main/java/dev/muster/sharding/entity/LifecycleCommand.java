@@ -1,15 +1,15 @@
 package dev.muster.sharding.entity;
 
-/** What an activation is told to do with its entity. */
+/** The commands that control the lifecycle of an {@link Activation}. */
 enum LifecycleCommand {
-    /** It should come into memory, without a request. */
+    /** Activates the entity without a request. */
     ACTIVATE,
-    /** It should leave memory when it has handled what came before. */
+    /** Passivates the entity after it has handled the messages ahead of this command. */
     PASSIVATE,
-    /** As {@link #PASSIVATE}, unless the entity has become busy since it was chosen to leave. */
+    /** Like {@link #PASSIVATE}, but canceled if the entity has become busy since it was selected for passivation. */
     EVICT,
-    /** It need not stay down any longer, and the next request may start it. */
+    /** Ends the restart backoff, so that the next request can activate the entity. */
     END_BACKOFF,
-    /** Its shard has stopped, so it must end at once. */
+    /** Stops the entity immediately, because its shard has stopped. */
     TERMINATE
 }

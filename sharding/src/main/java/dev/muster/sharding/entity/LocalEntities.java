@@ -21,11 +21,14 @@ import org.apache.pekko.actor.Cancellable;
 import org.slf4j.Logger;
 import scala.concurrent.ExecutionContext;
 
-/** The entities of one type that live on this node: who has to make room, who has failed of late, and what all of them use. Thread safe. */
+/**
+ * The services and state shared by the entities of one type on this node, including the passivation policy and the
+ * restart backoffs. Thread safe.
+ */
 public final class LocalEntities {
     private static final Logger LOG = OneLineLogger.of(LocalEntities.class);
     private static final int DEFAULT_MAX_QUEUED_REQUESTS = 100_000;
-    /** So many entities may come into memory at a time because something is due. When they are done, others follow. */
+    /** The maximum number of entities that are being activated for a scheduled wake-up at the same time. */
     private static final int MAX_CONCURRENT_WAKEUPS = 64;
 
     private final ActorSystem system;
@@ -67,32 +70,29 @@ public final class LocalEntities {
         this.passivation = new PassivationPolicy<>(PassivationLimits.of(typeContext.settings()), coarseNanos);
     }
 
-    /** What they share. */
     EntityTypeContext typeContext() {
         return typeContext;
     }
 
-    /** Whether this node may act for entities. */
+    /** Returns the node lease, without which no entity may act. */
     NodeLease lease() {
         return lease;
     }
 
-    /** The address of this node. */
     String nodeAddress() {
         return nodeAddress;
     }
 
-    /** Who times and traces what they do. */
+    /** Returns the source of timers and spans for this entity type. */
     public EntityTypeObserver observer() {
         return observer;
     }
 
-    /** What this node has counted. */
     ShardingStats counters() {
         return counters;
     }
 
-    /** Where an entity keeps what it decides to keep. */
+    /** Creates the storage for a new instance of an entity. */
     EntityStorage openStorage(Activation activation, ActorRef ownerActor) {
         return storage.open(activation, ownerActor, system);
     }
@@ -105,17 +105,15 @@ public final class LocalEntities {
         return blockingCalls;
     }
 
-    /** Does something after a while. */
     Cancellable scheduleOnce(Duration delay, Runnable task) {
         return system.scheduler().scheduleOnce(delay, task, entityDispatcher);
     }
 
-    /** Which entities have failed of late. */
     RestartTracker restartTracker() {
         return restartTracker;
     }
 
-    /** How many may be woken at a time. */
+    /** Returns the semaphore that limits concurrent wake-ups across this type's shards. */
     Semaphore wakeupPermits() {
         return wakeupPermits;
     }
@@ -128,24 +126,29 @@ public final class LocalEntities {
         return inputDispatcher;
     }
 
-    /** The entities of a shard have been told to leave memory. */
+    /**
+     * Starts monitoring a shard whose entities are being passivated, to log a warning if they miss the stop deadline.
+     */
     void onShardStopping(ShardHost host) {
         stoppingShards.add(host);
     }
 
-    /** How many messages may wait for one entity: no fewer than may wait on one node for its owner. */
+    /**
+     * Returns the capacity of one entity's queue. It is at least the number of messages that a node may buffer while it
+     * locates a shard's owner.
+     */
     int maxQueuedRequests() {
         return maxQueuedRequests;
     }
 
-    /** About now: the time of the last sweep. */
+    /** Returns the time of the last tick, which is a cheap approximation of {@code System.nanoTime()}. */
     long coarseNanos() {
         return coarseNanos;
     }
 
-    /** Time has passed: has what is idle passivated. */
+    /** Advances the coarse clock and passivates idle entities. */
     public void tick(long nowNanos) {
-        long lastTickNanos = coarseNanos; // the time that every use since then was marked with
+        long lastTickNanos = coarseNanos; // Every use since the last tick carries this timestamp.
         coarseNanos = nowNanos;
         List<Activation> idle;
         synchronized (passivation) {
@@ -155,7 +158,10 @@ public final class LocalEntities {
         warnAboutSlowShardStops(nowNanos);
     }
 
-    /** Says once which entities have been told to leave and have not in time: their handlers may block. */
+    /**
+     * Logs one warning for each shard whose entities have missed the stop deadline, which usually means that a handler
+     * is blocked.
+     */
     private void warnAboutSlowShardStops(long nowNanos) {
         Duration deadline = typeContext.settings().stopDeadline();
         stoppingShards.removeIf(host -> {
@@ -171,7 +177,7 @@ public final class LocalEntities {
         });
     }
 
-    /** An entity has come into memory; who has to make room for it is asked to leave. */
+    /** Adds an entity to the passivation policy, and evicts others if the capacity is exceeded. */
     EvictionEntry<Activation> onActivated(Activation activation) {
         counters.activeEntities.increment();
         EvictionEntry<Activation> entry;
@@ -184,14 +190,17 @@ public final class LocalEntities {
         return entry;
     }
 
-    /** Whether an entity that was asked to make room may stay after all, because it has become busy. */
+    /**
+     * Cancels the eviction of an entity if it has become busy since it was selected, and returns whether it stays
+     * active.
+     */
     boolean tryCancelEviction(EvictionEntry<Activation> entry) {
         synchronized (passivation) {
             return passivation.tryCancelEviction(entry, coarseNanos);
         }
     }
 
-    /** An entity has left memory. */
+    /** Removes an entity from the passivation policy. */
     void onDeactivated(EvictionEntry<Activation> entry) {
         counters.activeEntities.decrement();
         synchronized (passivation) {

@@ -5,17 +5,19 @@ import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages from many threads, taken by one at a time, in the order in which they were put. Lock-free: a stack of links (Treiber,
- * "Systems Programming: Coping with Parallelism", 1986) that its owner takes as a whole and turns round. One word says everything:
+ * A lock-free FIFO queue with many producers and one consumer at a time. It is a linked stack (Treiber, "Systems
+ * Programming: Coping with Parallelism", 1986) that the consumer removes as a whole and reverses. The single field
+ * {@code head} holds both the messages and the scheduling state:
  *
  * <pre>
- *   newest:  RESTING --put: FIRST--&gt; a link --take--&gt; null --put: BEHIND--&gt; a link       (whoever put the first has the owner run)
- *               ^                                      |  \
- *               +--------------- rest -----------------+   `--close--&gt; CLOSED           (both fail when a message has come)
+ *   IDLE --enqueue--&gt; node --drain--&gt; null --enqueue--&gt; node ...
+ *    ^                                 |  \
+ *    +---------- trySetIdle -----------+   `--tryClose--&gt; CLOSED
  * </pre>
  *
- * <p>So an owner that leaves can neither overlook a message nor leave one behind: either it closes the mailbox, and whoever puts finds it
- * closed, or there is a message, and it stays.
+ * <p>The producer that replaces IDLE schedules the consumer. {@code trySetIdle} and {@code tryClose} fail if a message
+ * has arrived since the last drain, so no message can be lost: either the mailbox closes and the producer sees that, or
+ * the message is enqueued and the consumer keeps running.
  */
 class Mailbox {
     private static final MessageNode IDLE = new MessageNode("idle");
@@ -24,17 +26,16 @@ class Mailbox {
 
     private volatile @Nullable MessageNode head = IDLE;
 
-    /** What became of a message that was put. */
     enum EnqueueResult {
-        /** It is in, and nobody runs the owner: whoever put it must see to that. */
+        /** The message was enqueued in an idle mailbox, so the caller must schedule the consumer. */
         NEEDS_SCHEDULING,
-        /** It is in, and the owner will come to it. */
+        /** The message was enqueued, and the consumer is already scheduled or running. */
         ALREADY_SCHEDULED,
-        /** It is not in, and never will be. */
+        /** The message was not enqueued, because the mailbox is permanently closed. */
         CLOSED
     }
 
-    /** A message, and after {@link #drain} the one that came next. */
+    /** A list node. After {@link #drain}, {@code next} points to the message that arrived after this one. */
     static final class MessageNode {
         private final Object message;
         private @Nullable MessageNode next;
@@ -53,7 +54,7 @@ class Mailbox {
         }
     }
 
-    /** Puts a message in, from any thread. */
+    /** Adds a message. Thread safe. */
     final EnqueueResult enqueue(Object message) {
         MessageNode node = new MessageNode(message);
         while (true) {
@@ -68,12 +69,15 @@ class Mailbox {
         }
     }
 
-    /** Whether it is empty and nobody runs the owner. For any thread, which may be told what was so a moment ago. */
+    /** Returns whether the mailbox is empty and its consumer is not scheduled. Thread safe; the result may be stale. */
     final boolean isIdle() {
         return head == IDLE;
     }
 
-    /** For the owner while it runs: takes out all there is, the earliest message first; null when there is none. */
+    /**
+     * Removes all messages and returns them as a list, oldest first, or returns null if there are none. Only the
+     * running consumer may call this.
+     */
     final @Nullable MessageNode drain() {
         MessageNode latest = head == null ? null : (MessageNode) HEAD.getAndSet(this, null);
         MessageNode first = null;
@@ -86,12 +90,15 @@ class Mailbox {
         return first;
     }
 
-    /** For the owner when it has taken all: goes to rest, unless a message has come. After that another thread may run it. */
+    /**
+     * Marks the drained mailbox as idle, unless a message has arrived. Only the consumer may call this, and after a
+     * success another thread may run it.
+     */
     final boolean trySetIdle() {
         return HEAD.compareAndSet(this, null, IDLE);
     }
 
-    /** For the owner when it has taken all: takes no message ever again, unless one has come. */
+    /** Permanently closes the drained mailbox, unless a message has arrived. Only the consumer may call this. */
     final boolean tryClose() {
         return HEAD.compareAndSet(this, null, CLOSED);
     }

@@ -5,11 +5,12 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Works off its mailbox, one thread at a time: whoever puts the first message into an empty one has the executor run it. It rests when
- * nothing is left, or leaves for good, if it has no more use for its mailbox.
+ * Processes its own mailbox on an executor, on one thread at a time. The thread that enqueues a message in an idle
+ * mailbox schedules the runner. When the mailbox is empty, the runner becomes idle, or closes the mailbox permanently
+ * if it is no longer needed.
  */
 abstract class MailboxRunner extends Mailbox implements Runnable, EntityMdc.LoggedEntity {
-    /** After so many messages others get their turn. */
+    /** After this many messages the runner yields its thread, for fairness to other entities. */
     private static final int MAX_MESSAGES_PER_RUN = 32;
 
     private final Executor executor;
@@ -19,19 +20,18 @@ abstract class MailboxRunner extends Mailbox implements Runnable, EntityMdc.Logg
         this.executor = executor;
     }
 
-    /** Handles one message; throws nothing that the executor could not bear. */
+    /** Handles one message. Must not throw, or the mailbox would never be scheduled again. */
     abstract void receive(Object message);
 
-    /** It is about to take out all messages that there are. */
+    /** Called just before all queued messages are removed from the mailbox. */
     abstract void beforeDrain();
 
-    /** Whether it takes messages only because they may come. */
+    /** Returns whether the runner has no state to keep, so that its mailbox may close once it is empty. */
     abstract boolean canCloseWhenEmpty();
 
-    /** Its mailbox has closed. */
     abstract void onMailboxClosed();
 
-    /** Takes a message, from any thread; false when its mailbox is closed. */
+    /** Enqueues a message and schedules the runner if needed. Returns false if the mailbox is closed. Thread safe. */
     public final boolean tell(Object message) {
         EnqueueResult result = enqueue(message);
         if (result == EnqueueResult.NEEDS_SCHEDULING) {

@@ -25,20 +25,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Sends the stored messages of one entity instance until each is answered, and asks other entities whether their
- * messages can be removed from the inbox. Replies arrive through the mailbox, and {@link ReplyRunner} runs their
- * handlers. A message whose delivery or reply handler fails pauses only the messages to the same receiver. Not thread
- * safe: the instance owns it.
+ * Sends the outbox messages of one entity instance until each is answered. It also sends settlement queries, which ask
+ * the sender of a handled message whether it can be removed from the inbox. Replies arrive through the mailbox, and
+ * {@link ReplyRunner} runs their handlers. A message whose delivery or reply handler fails delays only the messages to
+ * the same receiver. Not thread safe: the instance owns it.
  */
 final class MessageRelay {
     private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
-    /** What was answered is stored with the next write, or after this time. */
+    /**
+     * The fact that a message was answered is stored with the entity's next write, or by a separate write after this
+     * delay.
+     */
     private static final Duration PROGRESS_FLUSH_DELAY = Duration.ofSeconds(1);
     /** How often a blocked reminder checks whether its wait is over. */
     private static final Duration BLOCKED_POLL_INTERVAL = Duration.ofMillis(200);
-    /** An erasure that has not been tried for this long was abandoned. Longer than the longest back-off of a message. */
+    /**
+     * An erasure that has not been retried for this long was abandoned. Longer than the longest backoff of a message.
+     */
     private static final long ERASURE_TIMEOUT_NANOS = Duration.ofMinutes(2).toNanos();
-    /** After so many failures in a row people want to know. */
+    /** A warning is logged when a message has failed this many times in a row. */
     private static final int FAILURES_BEFORE_WARNING = 8;
 
     private final Activation activation;
@@ -46,22 +51,22 @@ final class MessageRelay {
     private final DeliveryTracker tracker;
     private final ReminderSchedule reminders;
     private final EntityName self;
-    /** Whether it will look again by itself, and when at the latest. */
+    /** Whether a {@link Tick} is scheduled. If so, the next field holds the time of the earliest one. */
     private boolean isTickScheduled;
 
     private long nextTickNanos;
     private long lastErasureAttemptNanos;
-    /** Recovery is complete, so the ledger reflects what is stored. */
+    /** Whether recovery is complete, so that the delivery state reflects what is stored. */
     private boolean isRecovered;
 
-    /** The answer to a message: a reply, or a failure. */
+    /** The outcome of sending the outbox message with the given number: a reply or a failure. */
     record SendOutcome(
             long number, @Nullable Object reply, @Nullable Throwable failure) {}
 
-    /** The answer to a question about a message of another entity. */
+    /** A sender's answer to whether a message in this entity's inbox is settled, that is, will never be sent again. */
     record SettlementResult(HandledMessage message, boolean isSettled) {}
 
-    /** Time has passed. */
+    /** A timer message that makes the relay retry its sends and store its progress. */
     record Tick(MessageRelay relay) {}
 
     MessageRelay(Activation activation, EntityTypeContext typeContext) {
@@ -76,7 +81,6 @@ final class MessageRelay {
         this.isRecovered = activation.isActive();
     }
 
-    /** What the entity remembers beside its state. */
     DeliveryTracker tracker() {
         return tracker;
     }
@@ -89,7 +93,10 @@ final class MessageRelay {
         return reminders;
     }
 
-    /** Continues where the previous instance stopped, and makes sure that the entity will be woken for its work. */
+    /**
+     * Restores the retry state of the previous instance, and ensures that a wake-up is scheduled for the recovered
+     * work.
+     */
     void onRecovered() {
         isRecovered = true;
         tracker.restoreRetryState(activation.deliveryProgress().takeRetryState(self.id()));
@@ -97,13 +104,13 @@ final class MessageRelay {
         reminders.restoreWakeup();
     }
 
-    /** Returns whether there is a message to send or to settle, or a reminder to fire. */
+    /** Returns whether the outbox is not empty or a reminder is due. */
     boolean hasWorkNow() {
         Outbox outbox = tracker.outbox();
         return (outbox != null && outbox.size() > 0) || reminders.isAnyDue();
     }
 
-    /** Backs off from the reply or the reminder whose handler or write has failed. Ignores any other input. */
+    /** Delays the next attempt of a reply or a reminder whose handler or write has failed. Ignores any other input. */
     void backOffFailedInput(@Nullable Object input, Throwable cause) {
         Outbox outbox = tracker.outbox();
         if (input instanceof Reminder reminder) {
@@ -116,7 +123,7 @@ final class MessageRelay {
         }
     }
 
-    /** Returns a reply in the form in which it is stored while its handler has to wait. */
+    /** Converts a reply to the form in which it is stored while its handler is blocked. */
     DeferredOutboxReply toDeferredReply(SendOutcome outcome) {
         OutgoingMessage message =
                 Objects.requireNonNull(Objects.requireNonNull(tracker.outbox()).findInFlight(outcome.number()));
@@ -128,7 +135,7 @@ final class MessageRelay {
                         : EncodedReply.failure(ReplyStatus.REJECTED, String.valueOf(rejection.getMessage())));
     }
 
-    /** Starts the queries and deliveries that can end a wait. */
+    /** Starts the settlement queries and deliveries that can unblock a write. */
     void startUnblocking(WriteBlockedException blocked) {
         if (blocked.isErasure()) {
             lastErasureAttemptNanos = System.nanoTime();
@@ -153,7 +160,10 @@ final class MessageRelay {
         activation.deliveryProgress().setUnanswered(self.id(), unanswered);
     }
 
-    /** Sends what may go now. The entity's node has a lease. */
+    /**
+     * Sends the outbox messages that are due, resumes unblocked reminders, and sends settlement queries. Requires a
+     * node lease.
+     */
     void sendPending() {
         Outbox outbox = tracker.outbox();
         if (outbox != null) {
@@ -208,13 +218,15 @@ final class MessageRelay {
         }
     }
 
-    /** Whether a message is under way. For any thread. */
+    /** Returns whether an outbox message is awaiting its reply. Thread safe; the result may be stale. */
     boolean isSending() {
         Outbox outbox = tracker.outbox();
         return outbox != null && outbox.hasMessagesInFlight();
     }
 
-    /** Time has passed. False if it is not that for which it has waited. */
+    /**
+     * Consumes a tick. Returns false if it is stale, because it belongs to an earlier instance or no tick is scheduled.
+     */
     boolean acceptTick(Tick tick) {
         boolean isExpected = tick.relay() == this && isTickScheduled;
         isTickScheduled &= !isExpected;
@@ -228,7 +240,7 @@ final class MessageRelay {
         return (outbox != null && outbox.hasUnstoredSettlements()) || (inbox != null && inbox.hasUnstoredEvictions());
     }
 
-    /** Somebody has said whether a message of theirs will come again. */
+    /** Applies a sender's answer to a settlement query. */
     void onSettlementResult(SettlementResult result) {
         Inbox inbox = tracker.inbox();
         if (inbox != null) {
@@ -241,13 +253,14 @@ final class MessageRelay {
             if (isIgnored) {
                 inbox.ignoreForErasure(result.message().origin());
             }
-            if (result.isSettled() || isIgnored) { // else it would ask for ever
+            // Continue only after progress, or the same query would repeat forever.
+            if (result.isSettled() || isIgnored) {
                 sendSettlementQueries(inbox);
             }
         }
     }
 
-    /** Backs off from a message whose delivery or reply handler has failed. */
+    /** Delays the next attempt of a message whose delivery or reply handler has failed. */
     void onDeliveryFailed(Outbox outbox, OutgoingMessage message, Throwable failure) {
         int failures = outbox.onSendFailed(
                 message,

@@ -9,9 +9,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the request of a pipe into the entity's mailbox.
+ * Puts the result of a pipe into the entity's mailbox.
  *
- * @param instance identifies the instance that started the pipe
+ * @param instance the instance that started the pipe
  * @param span covers the wait for the pipe; null if it is not traced
  */
 record NodePipeSink(

@@ -7,12 +7,15 @@ import dev.muster.sharding.request.OutboxMessageKey;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Takes messages that entities have stored to their receivers. */
+/** Delivers outbox messages to their receivers, and encodes and decodes those messages and their replies. */
 public interface OutboxSender {
-    /** Sends a message once. The stage has the reply, or fails as an ask does. */
+    /** Makes one delivery attempt. The stage completes with the reply, or fails as an ask does. */
     CompletionStage<@Nullable Object> send(OutgoingMessage message, OutboxMessageKey key);
 
-    /** Asks the sender of a message whether it will never send it again. The result is false if there is no answer. */
+    /**
+     * Asks the sender of a message whether it is settled, that is, will never be sent again. The result is false if the
+     * sender does not reply.
+     */
     CompletionStage<Boolean> queryIsSettled(HandledMessage message);
 
     /** Returns whether any member hosts an entity type. */
@@ -26,9 +29,9 @@ public interface OutboxSender {
     Object decodeReply(OutgoingMessage message, Cbor reply);
 
     /**
-     * The message as its sender had it.
+     * Decodes an outbox message into the request object that was sent.
      *
-     * @throws RuntimeException when this node cannot read it
+     * @throws RuntimeException if this node cannot decode it
      */
     Object decodeMessage(OutgoingMessage message);
 }

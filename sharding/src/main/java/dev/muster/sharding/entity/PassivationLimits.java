@@ -6,16 +6,19 @@ import dev.muster.sharding.PassivationSettings;
 import dev.muster.sharding.Remember;
 
 /**
- * How long and how many entities may stay.
+ * The limits that {@link PassivationPolicy} enforces for one entity type on one node.
  *
- * @param idleNanos how long without a request; {@link Long#MAX_VALUE} for ever
- * @param capacity how many at a time
- * @param order which ones go first when there are more
- * @param halfLifeNanos after which time a use counts half, for {@link EvictionOrder#LEAST_FREQUENTLY_USED}
+ * @param idleNanos the idle timeout; {@link Long#MAX_VALUE} disables it
+ * @param capacity the maximum number of active entities
+ * @param order which entities are evicted first when the capacity is exceeded
+ * @param halfLifeNanos the time after which a use counts half, for {@link EvictionOrder#LEAST_FREQUENTLY_USED}
  */
 public record PassivationLimits(long idleNanos, int capacity, EvictionOrder order, long halfLifeNanos) {
 
-    /** What the settings of an entity type ask for. Entities that are remembered live by their timers, so none has to leave. */
+    /**
+     * Derives the limits from an entity type's settings. Remembered entities are never evicted, because they rely on
+     * their timers to keep running.
+     */
     public static PassivationLimits of(EntitySettings settings) {
         PassivationSettings passivation = settings.passivation();
         long idleTimeoutNanos = passivation.after().toNanos();

@@ -6,43 +6,44 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Decides which entities of one type leave the memory of one node.
+ * Decides which entities of one type to passivate on one node, either because they are idle or because the capacity is
+ * exceeded. It only selects them; the caller passivates them.
  *
- * <pre>
- *   arrived --&gt; staying --named by sweep or relieve, or left--&gt; (gone)
- * </pre>
+ * <p>Requests do not pass through this class. The delivering thread records the time and a use count on the entity
+ * itself, and this class samples the entities one at a time. It keeps them in a heap, ordered by their last sampled
+ * values. A sample can only understate an entity's use. So if the first entity in the heap has not been used since it
+ * was sampled, it is the one that exact bookkeeping would evict. If it has been used, it moves to its new position and
+ * the next one is sampled. The number of samples per call is bounded. When that runs out because all entities are
+ * constantly busy, the least used of the sampled ones are evicted.
  *
- * <p>Requests do not pass here: whoever delivers them writes down time and count at the resident, and this machine looks at residents one at a time.
- * It keeps them ordered by what it knew when it looked last. What it knows is never more than the truth, so when a look at the first in order brings
- * nothing new, no other resident comes before it: it is the one that exact bookkeeping would name. A look that does bring something new moves that
- * resident back. The looks of one call are bounded; when they run out on a node where everybody is busy all the time, the first among those looked at
- * goes.
- *
- * <p>For {@link EvictionOrder#LEAST_FREQUENTLY_USED} uses age: TinyLFU (section 3.3, "freshness mechanism") halves all counters
- * from time to time. Here the halving is by time instead of by the number of uses, as an idle node should not keep what a
- * busy one forgets, and instead of halving all counters the weight of later uses doubles, which orders residents alike without
- * touching them. All uses between two looks count as of the last of them; who is used seldom is looked at often, so this
- * flatters only those that are busy anyway.
+ * <p>With {@link EvictionOrder#LEAST_FREQUENTLY_USED}, old uses decay. TinyLFU (section 3.3, "freshness mechanism")
+ * periodically halves all counters. This class departs from it in two ways. It decays by elapsed time and not by the
+ * number of uses, so that an idle node does not keep what a busy one would drop. And instead of halving all counters it
+ * doubles the weight of later uses, which gives the same order without touching any entry. All uses between two samples
+ * count as if they happened at the time of the last one. Rarely used entities are sampled often, so this error favors
+ * only those that are busy anyway.
  *
  * <p>Not thread safe: its owner guards it with a lock.
  *
- * @param <T> the residents
+ * @param <T> the type of the entities
  */
 @Pure
 public final class PassivationPolicy<T extends Evictable> {
-    /** How many residents a sweep looks at. */
     public static final int MAX_SAMPLES_PER_SWEEP = 10_000;
 
-    /** How many residents are looked at when one has arrived. */
+    /** The maximum number of entities that are sampled to make room for a newly activated one. */
     public static final int MAX_SAMPLES_PER_ACTIVATION = 64;
 
-    /** Weights are brought down before they leave the range of a double, which ends at 2^1023. */
+    /**
+     * The number of doublings after which weights are rescaled, so that they stay below the maximum of a double, about
+     * 2^1023.
+     */
     private static final int MAX_AGE = 900;
 
     private final PassivationLimits limits;
     private final EvictionHeap<T> byLastUse = new ByLastUse<>();
     private final EvictionHeap<T> byWeight = new ByWeight<>();
-    /** The one of the two that decides who makes room. */
+    /** The heap that determines which entity is evicted when the capacity is exceeded. It is one of the two above. */
     private final EvictionHeap<T> evictionOrder;
 
     private final boolean isFrequencyBased;
@@ -50,7 +51,6 @@ public final class PassivationPolicy<T extends Evictable> {
     private int age;
     private long nextArrivalOrder;
 
-    /** Without residents. */
     public PassivationPolicy(PassivationLimits limits, long nowNanos) {
         this.limits = limits;
         this.isFrequencyBased = limits.order() == EvictionOrder.LEAST_FREQUENTLY_USED;
@@ -58,14 +58,14 @@ public final class PassivationPolicy<T extends Evictable> {
         this.ageStartNanos = nowNanos;
     }
 
-    /** A resident has come into memory, or is about to. */
+    /** Starts tracking an entity that is being activated. */
     public EvictionEntry<T> add(T entity) {
         EvictionEntry<T> entry = new EvictionEntry<>(entity, nextArrivalOrder++);
         sampleAndInsert(entry);
         return entry;
     }
 
-    /** A resident has left memory, for whatever reason. */
+    /** Stops tracking an entity that has been deactivated for any reason. Calling it again has no effect. */
     public void remove(EvictionEntry<T> entry) {
         if (entry.isTracked) {
             removeFromHeaps(entry);
@@ -74,8 +74,8 @@ public final class PassivationPolicy<T extends Evictable> {
     }
 
     /**
-     * Lets a resident that was named stay after all, if it has begun something since that would be lost, or if it is not idle any more and there is
-     * room; false when it is to leave.
+     * Cancels the eviction of an entity if it has since started work that would be lost, or if it is no longer idle and
+     * there is capacity. Returns false if the entity should still be passivated.
      */
     public boolean tryCancelEviction(EvictionEntry<T> entry, long nowNanos) {
         boolean isIdle = nowNanos - entry.entity.lastUsedNanos() >= limits.idleNanos();
@@ -87,12 +87,15 @@ public final class PassivationPolicy<T extends Evictable> {
         return stays;
     }
 
-    /** How many residents stay: all but those that were named. */
+    /** Returns the number of active entities that have not been selected for passivation. */
     public int trackedCount() {
         return byLastUse.size();
     }
 
-    /** Names those that have been idle for long, and those beyond the capacity. To be called about once per second. */
+    /**
+     * Selects and returns the entities that have been idle for too long or exceed the capacity. Call it about once per
+     * second.
+     */
     public List<T> sweep(long nowNanos) {
         advanceAge(nowNanos);
         List<T> evicted = new ArrayList<>();
@@ -101,7 +104,10 @@ public final class PassivationPolicy<T extends Evictable> {
         return evicted;
     }
 
-    /** Names who makes room for the one that arrived last; nobody while there is room. */
+    /**
+     * Selects and returns the entities to passivate after an activation. The list is empty while the capacity is not
+     * exceeded.
+     */
     public List<T> evictOverCapacity(long nowNanos) {
         if (byLastUse.size() <= limits.capacity()) {
             return List.of();
@@ -112,7 +118,7 @@ public final class PassivationPolicy<T extends Evictable> {
         return evicted;
     }
 
-    /** Says how many looks it took. */
+    /** Adds idle entities to {@code evicted}, and returns the number of samples taken. */
     private int evictIdle(long nowNanos, List<T> evicted) {
         List<EvictionEntry<T>> notEvictable = new ArrayList<>();
         int samples = 0;
@@ -152,7 +158,10 @@ public final class PassivationPolicy<T extends Evictable> {
         evictLeastUsedOf(recentlyUsed, excess, evicted);
     }
 
-    /** Names the first {@code excess} of those that were looked at, in their order. */
+    /**
+     * Evicts the {@code excess} least used of the candidates. This is the fallback when sampling found too few unused
+     * entities.
+     */
     private void evictLeastUsedOf(List<EvictionEntry<T>> recentlyUsed, int excess, List<T> evicted) {
         recentlyUsed.stream()
                 .distinct()
@@ -169,7 +178,10 @@ public final class PassivationPolicy<T extends Evictable> {
         evicted.add(entry.entity);
     }
 
-    /** Whether a look at a resident brings anything new; then it takes its new place. */
+    /**
+     * Returns whether an entity has been used since it was last sampled, and if so moves it to its new position in the
+     * heaps.
+     */
     private boolean refreshIfUsed(EvictionEntry<T> entry) {
         if (entry.entity.lastUsedNanos() == entry.sampledLastUsedNanos && entry.entity.uses() == entry.sampledUses) {
             return false;
@@ -179,7 +191,7 @@ public final class PassivationPolicy<T extends Evictable> {
         return true;
     }
 
-    /** Takes note of a resident's uses and gives it its place. */
+    /** Samples an entity's usage and inserts it into the heaps. */
     private void sampleAndInsert(EvictionEntry<T> entry) {
         int uses = entry.entity.uses();
         long lastUsedNanos = entry.entity.lastUsedNanos();
@@ -203,7 +215,7 @@ public final class PassivationPolicy<T extends Evictable> {
         }
     }
 
-    /** Doubles what a use weighs, once for each half-life that has passed. */
+    /** Doubles the weight of future uses once for each half-life that has passed. */
     private void advanceAge(long nowNanos) {
         long halfLives = (nowNanos - ageStartNanos) / limits.halfLifeNanos();
         if (!isFrequencyBased || halfLives <= 0) {
@@ -217,7 +229,7 @@ public final class PassivationPolicy<T extends Evictable> {
         }
     }
 
-    /** Gives the use of now the weight 1 again, and all others as much less. */
+    /** Scales all weights down so that a current use has weight 1 again. */
     private void rescaleWeights(int exponent) {
         List<EvictionEntry<T>> entries = byWeight.toList();
         entries.forEach(byWeight::remove);
@@ -231,7 +243,6 @@ public final class PassivationPolicy<T extends Evictable> {
         return comparison == 0 ? first.compareByLastUse(second) : comparison;
     }
 
-    /** By last use. */
     private static final class ByLastUse<T extends Evictable> extends EvictionHeap<T> {
         @Override
         int positionOf(EvictionEntry<T> entry) {
@@ -244,7 +255,7 @@ public final class PassivationPolicy<T extends Evictable> {
         }
     }
 
-    /** By weight; the bits of a number that is not negative are in its order. */
+    /** Orders by weight. The raw bits of a non-negative double sort in the same order as its value. */
     private static final class ByWeight<T extends Evictable> extends EvictionHeap<T> {
         @Override
         int positionOf(EvictionEntry<T> entry) {

@@ -9,7 +9,10 @@ import dev.muster.sharding.request.ReplyStatus;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Holds back a write whose messages, reminders or replies another release could not read. Events and states are checked when they are encoded. */
+/**
+ * Delays a write whose outbox messages, reminders or stored replies another release could not read. Events and states
+ * are checked when they are encoded.
+ */
 final class ReleaseGate {
     private ReleaseGate() {}
 
@@ -34,9 +37,9 @@ final class ReleaseGate {
     }
 
     /**
-     * Checks the reply among the new ledger entries of a write.
+     * Checks the stored reply among a write's changes to the delivery state.
      *
-     * @param requestType the class of the request whose reply is stored; null if none is
+     * @param requestType the class of the request whose reply is stored; null if there is none
      * @throws ReleaseMismatchException when the write has to wait until the rollout is over
      */
     static void checkReply(EntityTypeContext typeContext, DeliveryRecord changes, @Nullable Class<?> requestType) {

@@ -24,8 +24,9 @@ import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a list of the entities of one shard that are in memory, in the journal, so that they come back wherever the shard goes. An entity handles
- * nothing before it is on the list. The parent of this actor is the shard's owner actor, which replaces it when it fails.
+ * Stores the IDs of one shard's active entities in the journal, so that they are reactivated when the shard starts on
+ * another node. An entity handles no request until it is on the list. The parent of this actor is the shard's owner
+ * actor, which replaces it when it fails.
  */
 public final class RememberedEntitiesActor extends AbstractPersistentActor {
     private static final int SNAPSHOT_EVERY = 1000;
@@ -33,21 +34,30 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
     private final String typeName;
     private final int shard;
     private final Set<String> entityIds = new TreeSet<>();
-    /** Those to be erased, by the number of the event that took them off the list: they wait until no event or snapshot up to it is left. */
+    /**
+     * The entities being erased, keyed by the sequence number of their removal event. Each waits until all events and
+     * snapshots that contain its ID have been deleted.
+     */
     private final SortedMap<Long, Activation> pendingErasures = new TreeMap<>();
 
     private int eventsSinceSnapshot;
 
-    /** An entity comes into memory; it gets a report from {@code EntityStorage.NONE} when it is on the list, or could not be added. */
+    /**
+     * Adds an entity that is being activated. It receives a report from {@code EntityStorage.NONE} on success or
+     * failure.
+     */
     public record Add(Activation entity) implements NoSerializationVerificationNeeded {}
 
-    /** An entity has left memory, and is not to come back by itself. */
+    /** Removes an entity that was passivated, so that it is not reactivated automatically. */
     public record Remove(String entityId) implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
 
-    /** An entity is erased; it gets a report from {@code EntityStorage.NONE} when its id is not stored here any more, or could not be deleted. */
+    /**
+     * Removes an erased entity and deletes the history that contains its ID. It receives a report from
+     * {@code EntityStorage.NONE} on success or failure.
+     */
     public record Erase(Activation entity) implements NoSerializationVerificationNeeded {}
 
-    /** To the owner actor: these were in memory. */
+    /** Sent to the owner actor after recovery, with the entities to reactivate. */
     public record Recovered(List<String> entityIds) implements NoSerializationVerificationNeeded {}
 
     private RememberedEntitiesActor(String typeName, int shard) {
@@ -59,13 +69,16 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
         return Props.create(RememberedEntitiesActor.class, () -> new RememberedEntitiesActor(typeName, shard));
     }
 
-    /** No entity has such an id: theirs begin with the name of their type. Journals have it, so it must not change. */
+    /**
+     * Cannot collide with an entity's persistence ID, which starts with a type name. It is stored in journals, so it
+     * must not change.
+     */
     @Override
     public String persistenceId() {
         return persistenceId(typeName, shard);
     }
 
-    /** The id under which the list of a shard is stored. */
+    /** Returns the persistence ID of a shard's list. */
     public static String persistenceId(String typeName, int shard) {
         return "$roster|" + typeName + "|" + shard;
     }
@@ -87,7 +100,8 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
                 .match(Add.class, this::onAdd)
                 .match(Remove.class, remove -> persistRemoval(remove.entityId(), this::snapshotIfDue))
                 .match(Erase.class, this::onErase)
-                // What a snapshot contains is of no more use. If something fails, the next snapshot tries again.
+                // A snapshot makes the earlier events and snapshots obsolete. If a deletion fails, the next snapshot
+                // retries it.
                 .match(
                         SaveSnapshotSuccess.class,
                         saved -> deleteMessages(saved.metadata().sequenceNr()))
@@ -108,7 +122,7 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
                 .build();
     }
 
-    /** Tells an entity that the list cannot be changed now. */
+    /** Reports a failure to an entity because the list cannot be changed now. */
     public static void reportUnavailable(Activation entity) {
         reportResult(
                 entity,
@@ -120,7 +134,7 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
         entity.tell(new Report(EntityStorage.NONE, result, cause));
     }
 
-    /** Answers those that wait for what is stored up to a number. */
+    /** Reports a result to the entities whose removal event has at most the given sequence number. */
     private void completeErasuresUpTo(long sequenceNr, Result result, @Nullable Throwable cause) {
         SortedMap<Long, Activation> completed = pendingErasures.headMap(sequenceNr + 1);
         completed.values().forEach(entity -> reportResult(entity, result, cause));
@@ -155,7 +169,10 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
         });
     }
 
-    /** The snapshot may be ahead of what is written: replaying that once more changes nothing. */
+    /**
+     * Takes a snapshot after enough events. It may include changes that are not written yet, which is safe because
+     * replaying them is idempotent.
+     */
     private void snapshotIfDue() {
         eventsSinceSnapshot++;
         if (eventsSinceSnapshot >= SNAPSHOT_EVERY) {

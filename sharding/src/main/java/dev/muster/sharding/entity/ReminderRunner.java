@@ -36,7 +36,8 @@ final class ReminderRunner {
         for (Reminder due = schedule.firstDue(); due != null; due = schedule.firstDue()) {
             fire(instance, relay, due);
             if (activation.isWriting()) {
-                activation.requestWakeup(); // The next reminder takes its turn with the requests.
+                activation.requestWakeup(); // The next reminder goes through the mailbox, so that it does not starve
+                // requests.
                 return;
             }
         }

@@ -14,16 +14,16 @@ import org.slf4j.Logger;
 
 /**
  * Tracks when the reminders of one entity instance are due, postponed or blocked, and keeps the entity's entry in the
- * shard's agenda up to date. {@link ReminderRunner} fires them. Not thread safe.
+ * shard's wake-up schedule up to date. {@link ReminderRunner} fires them. Not thread safe.
  */
 final class ReminderSchedule {
     private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
 
     private final Activation activation;
     private final DeliveryTracker tracker;
-    /** The wake-up time that this instance has registered in the agenda. */
+    /** The time that this instance has registered in the wake-up schedule. */
     private long registeredMillis = WakeupSchedule.NEVER;
-    /** The reminders that wait for stored messages. Null until there is one. */
+    /** The reminders whose writes are blocked by pending outbox messages. Null until there is one. */
     private @Nullable Map<Reminder, WriteBlockedException> blocked;
 
     private boolean hasLoggedBlocked;
@@ -46,7 +46,7 @@ final class ReminderSchedule {
         }
     }
 
-    /** Registers the wake-up for recovered work again, in case the agenda has lost it. */
+    /** Registers the wake-up for recovered work again, in case the wake-up schedule has lost it. */
     void restoreWakeup() {
         long wakeupMillis = tracker.nextWakeupMillis(System.currentTimeMillis());
         if (wakeupMillis != WakeupSchedule.NEVER) {
@@ -54,7 +54,7 @@ final class ReminderSchedule {
         }
     }
 
-    /** Replaces the entity's entry in the agenda by the time of its next work. */
+    /** Replaces the entity's entry in the wake-up schedule with the time of its next work. */
     void updateWakeup() {
         registeredMillis = tracker.nextWakeupMillis(System.currentTimeMillis());
         activation.rescheduleWakeup(registeredMillis);

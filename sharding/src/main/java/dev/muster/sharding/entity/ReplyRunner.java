@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Processes the outcome of sending a stored message: runs the entity's reply or rejection handler, and updates the
+ * Processes the outcome of sending an outbox message: runs the entity's reply or rejection handler, and updates the
  * outbox. There is one for each entity type; an entity's own state is in its {@link MessageRelay}.
  */
 final class ReplyRunner {
     private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
-    /** The type of the entities that send for consumers. */
+    /** The internal entity type that sends messages on behalf of consumers. */
     private static final String FORWARDER_TYPE = "muster-forwarder";
 
     private final EntityTypeContext typeContext;
@@ -41,7 +41,8 @@ final class ReplyRunner {
             applyOutcome(instance, relay, outbox, message, outcome);
         } catch (EntityFailure failure) {
             throw failure;
-        } catch (Throwable unreadable) { // Another release has stored the message, or its constructor has thrown.
+            // The message cannot be decoded: another release stored it, or its constructor threw.
+        } catch (Throwable unreadable) {
             instance.endObservation(Result.REFUSED, null);
             relay.onDeliveryFailed(outbox, message, unreadable);
         }
@@ -104,7 +105,10 @@ final class ReplyRunner {
         }
     }
 
-    /** The next message to the receiver goes only when it is stored what this one has led to. */
+    /**
+     * Runs the reply or rejection handler, and returns false if there is none. The next message to the same receiver is
+     * sent only after the handler's write has committed.
+     */
     private boolean runHandler(
             EntityInstance instance,
             MessageRelay relay,

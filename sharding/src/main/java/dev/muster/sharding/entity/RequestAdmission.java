@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, and answers
- * duplicates from the ledger. There is one for each entity type; thread safe.
+ * duplicates from the delivery state. There is one for each entity type; thread safe.
  */
 final class RequestAdmission {
     private final EntityTypeContext typeContext;
@@ -27,7 +27,10 @@ final class RequestAdmission {
         this.rejector = rejector;
     }
 
-    /** The request as the code of an entity in memory gets it; null when it needs no handler or cannot have one now, and has been answered. */
+    /**
+     * Returns the decoded request for the handler. Returns null if the request has already been answered, because it
+     * needs no handler or cannot be handled now.
+     */
     @Nullable
     Object admit(RequestDelivery delivery, EntityInstance instance) {
         if (!instance.hasLease()) {
@@ -71,7 +74,8 @@ final class RequestAdmission {
         } catch (ReleaseMismatchException unknown) {
             RequestRejector.rejectUntilRolloutEnds(delivery, unknown);
         } catch (UnserializableMessage malformed) {
-            if (typeContext.rollout().isInProgress()) { // the other release's constructor has taken it
+            // The request passed the validation of another release, which may be able to handle it.
+            if (typeContext.rollout().isInProgress()) {
                 RequestRejector.rejectUntilRolloutEnds(
                         delivery, new ReleaseMismatchException(RequestRejector.describeFailure(malformed), malformed));
             } else {
@@ -89,11 +93,15 @@ final class RequestAdmission {
         return null;
     }
 
-    /** Returns whether a new stored message may be handled now. If not, its sender has been told to retry. */
+    /**
+     * Returns whether a new message from another entity's outbox may be handled now. If not, the sender gets a failure
+     * and retries.
+     */
     boolean admitOutboxMessage(
             RequestDelivery delivery, OutboxMessageKey key, Activation activation, DeliveryTracker tracker) {
         Outbox outbox = tracker.outbox();
-        // With unanswered messages of its own, the entity could be blocking the receiver that it is waiting for.
+        // An entity that is waiting to be erased accepts messages only while it has unanswered ones of its own, because
+        // rejecting them could block the receiver that it is waiting for.
         if (activation.isWaitingToErase() && (outbox == null || outbox.unansweredCount() == 0)) {
             tracker.clearCurrentInput();
             delivery.replyTo().requestRetry(delivery, delivery.label() + " is about to be erased");

@@ -12,13 +12,15 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 
-/** Answers and counts the requests that an entity does not handle. There is one for each entity type; thread safe. */
+/**
+ * Fails and counts the requests that never reach an entity's handler. There is one for each entity type; thread safe.
+ */
 final class RequestRejector {
     private static final Logger LOG = OneLineLogger.of(RequestAdmission.class);
 
     private static final long DROP_LOG_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
-    /** What is said of a node without a lease, before what became of the request. */
+    /** The start of the error text on a node without a lease. The outcome of the request is appended. */
     private static final String NO_LEASE_PREFIX =
             "is not served here: this node has no lease, because too few members can reach it; ";
 
@@ -31,7 +33,7 @@ final class RequestRejector {
         this.restartTracker = restartTracker;
     }
 
-    /** Refuses a request that cannot be handled until a rollout is over. */
+    /** Rejects a request that cannot be handled until a rollout is over. */
     static void rejectUntilRolloutEnds(RequestDelivery delivery, ReleaseMismatchException reason) {
         String text = delivery.label() + " cannot do this yet: " + reason.getMessage();
         delivery.replyTo().requestRetry(delivery, text + "; probably a new release is being rolled out");
@@ -52,13 +54,13 @@ final class RequestRejector {
         }
     }
 
-    /** The node of an entity in memory has no lease. */
+    /** Rejects a request to an active entity because its node has no lease. */
     void rejectNoLease(ReplyTo replyTo, String label, String outcome) {
         counters.fencedRequests.increment();
         replyTo.fail(ReplyStatus.NOT_OWNER, label + " " + NO_LEASE_PREFIX + outcome);
     }
 
-    /** The entity could not come into memory. */
+    /** Rejects a request because the entity could not be activated. */
     void rejectStartFailed(RequestDelivery delivery, Throwable cause) {
         if (cause instanceof NotOwner) {
             counters.fencedRequests.increment();
@@ -69,7 +71,7 @@ final class RequestRejector {
         reject(delivery, ReplyStatus.ENTITY_FAILED, "could not start: " + describeFailure(cause));
     }
 
-    /** The entity left memory without having looked at the request. */
+    /** Rejects a request that was still queued when the entity stopped. */
     void rejectStopped(RequestDelivery delivery) {
         counters.undeliveredRequests.increment();
         reject(
@@ -78,7 +80,7 @@ final class RequestRejector {
                 "stopped before it handled this request; nothing was done, and the request can be retried");
     }
 
-    /** The entity has failed again and again. */
+    /** Rejects a request because the entity is waiting for its restart backoff to end. */
     void rejectDuringBackoff(RequestDelivery delivery) {
         counters.undeliveredRequests.increment();
         reject(
@@ -87,7 +89,7 @@ final class RequestRejector {
                 restartTracker.describeBackoff(delivery.entityId(), System.nanoTime()));
     }
 
-    /** So many requests wait already. */
+    /** Rejects a request because the entity's queue is full. */
     void rejectOverloaded(RequestDelivery delivery, int queuedRequests) {
         counters.overloads.increment();
         reject(delivery, ReplyStatus.OVERLOADED, "has " + queuedRequests + " requests waiting");
@@ -97,12 +99,12 @@ final class RequestRejector {
         String message = delivery.label() + " " + reason;
         if (delivery.key() == null) {
             delivery.replyTo().fail(status, message);
-        } else { // it comes again until it has run
+        } else { // The sender retries a keyed request until it has run.
             delivery.replyTo().requestRetry(delivery, message);
         }
     }
 
-    /** A failure in a sentence for whoever asked. */
+    /** Formats an exception for the error text that the caller receives. */
     static String describeFailure(Throwable cause) {
         if (cause instanceof UnserializableMessage) {
             return String.valueOf(cause.getMessage());

@@ -6,11 +6,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The recent failures of the entities of one type on this node. They outlive the instances, which end with a failure.
- * Bounded: when very many entities fail, further ones start again at once. Thread safe.
+ * Tracks the recent failures of the entities of one type on this node, to compute their restart backoff. The records
+ * outlive the failed instances. The map is bounded: when it is full, further entities restart without a backoff. Thread
+ * safe.
  */
 final class RestartTracker {
-    /** How many failing entities are kept in mind. */
     static final int MAX_TRACKED_ENTITIES = 100_000;
 
     private static final int MIN_FAILURES_BETWEEN_CLEANUPS = 1000;
@@ -23,12 +23,12 @@ final class RestartTracker {
         this.backoff = backoff;
     }
 
-    /** What is known of an entity that starts. */
+    /** Returns an entity's consecutive failures, or {@link FailureStreak#NONE} if it has none. */
     FailureStreak failureStreak(String entityId) {
         return streaks.isEmpty() ? FailureStreak.NONE : streaks.getOrDefault(entityId, FailureStreak.NONE);
     }
 
-    /** Takes note of a failure, and says when the entity may start again. */
+    /** Records a failure and returns the updated streak, which contains the earliest restart time. */
     FailureStreak recordFailure(String entityId, long nowNanos) {
         if (failuresSinceCleanup.incrementAndGet() >= Math.max(MIN_FAILURES_BETWEEN_CLEANUPS, streaks.size())) {
             failuresSinceCleanup.set(0);
@@ -42,12 +42,12 @@ final class RestartTracker {
                 (key, before) -> (before == null ? FailureStreak.NONE : before).withFailure(backoff, nowNanos));
     }
 
-    /** An entity has worked again since. */
+    /** Clears an entity's failures after it has handled an input successfully. */
     void reset(String entityId) {
         streaks.remove(entityId);
     }
 
-    /** Why an entity is down, and for how long, for whoever asks it. */
+    /** Returns the error text for a request that arrives during an entity's backoff. */
     String describeBackoff(String entityId, long nowNanos) {
         FailureStreak streak = failureStreak(entityId);
         long millis = Math.max(0, (streak.restartAtNanos() - nowNanos) / 1_000_000);
@@ -55,7 +55,7 @@ final class RestartTracker {
                 + " ms; nothing was done, and the request can be retried then";
     }
 
-    /** How many entities have failed of late. */
+    /** Returns the number of entities that have failed recently. */
     int size() {
         return streaks.size();
     }

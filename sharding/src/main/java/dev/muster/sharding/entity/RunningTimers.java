@@ -6,14 +6,14 @@ import java.util.Map;
 import org.apache.pekko.actor.Cancellable;
 import org.jspecify.annotations.Nullable;
 
-/** The timers that one instance of an entity has running. Not thread safe, but for {@link #isEmpty}: the instance owns them. */
+/** The running timers of one entity instance. Not thread safe, except for {@link #isEmpty}: the instance owns it. */
 final class RunningTimers {
     private final Activation activation;
     private final Map<String, ScheduledTimer> timersByKey = new HashMap<>();
 
     /**
-     * A timer's request; with a period it comes again and again. The next one is armed when this one is handled, so never more than
-     * one of a timer is on its way, however long the entity is busy.
+     * The mailbox message of a timer, with a null period for a one-time timer. A periodic timer is rescheduled only
+     * when its message is handled, so at most one message per timer is queued, however long the entity is busy.
      */
     record TimerFired(String key, Object request, @Nullable Duration period) {}
 
@@ -23,7 +23,7 @@ final class RunningTimers {
         this.activation = activation;
     }
 
-    /** Starts one, in place of any with the same key. */
+    /** Starts a timer, replacing any timer with the same key. */
     void start(TimerFired timerFired, Duration delay) {
         ScheduledTimer replaced = timersByKey.put(
                 timerFired.key(), new ScheduledTimer(timerFired, activation.tellAfter(delay, timerFired)));
@@ -32,14 +32,14 @@ final class RunningTimers {
         }
     }
 
-    /** Returns false if the timer was cancelled or replaced while its request waited. */
-    @SuppressWarnings("ReferenceEquality") // the timer's own request, not one like it
+    /** Returns false if the timer was canceled or replaced while its message was queued. */
+    @SuppressWarnings("ReferenceEquality") // a replacement timer may have an equal message
     boolean isCurrent(TimerFired timerFired) {
         ScheduledTimer scheduled = timersByKey.get(timerFired.key());
         return scheduled != null && scheduled.timerFired() == timerFired;
     }
 
-    /** Arms a periodic timer for its next run, or removes a one-time timer. */
+    /** Schedules the next run of a periodic timer, or removes a one-time timer. */
     void rescheduleOrRemove(TimerFired timerFired) {
         if (timerFired.period() != null) {
             start(timerFired, timerFired.period());
@@ -63,7 +63,7 @@ final class RunningTimers {
         timersByKey.clear();
     }
 
-    /** May be called by any thread, which may be told what was. */
+    /** Thread safe; the result may be stale. */
     boolean isEmpty() {
         return timersByKey.isEmpty();
     }

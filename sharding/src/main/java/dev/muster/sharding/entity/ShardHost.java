@@ -13,10 +13,10 @@ import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 
 /**
- * The entities of one shard while this node hosts it, from the start of its owner actor to its end. Thread safe.
+ * The active entities of one shard, for as long as the shard's owner actor runs on this node. Thread safe.
  *
- * <p>Whoever delivers must have entered the shard's gate before finding this host. So once everybody who may have found it has left the gate,
- * no entity comes into memory any more, and those that are there can be told to leave.
+ * <p>A thread must enter the shard's gate before it looks up this host to deliver a request. So once the gate is closed
+ * and all such threads have exited it, no request can activate another entity, and the active ones can be passivated.
  */
 public final class ShardHost {
     private final LocalEntities entities;
@@ -29,12 +29,12 @@ public final class ShardHost {
     private volatile boolean isStopped;
     private final CompletableFuture<Void> allEntitiesStopped = new CompletableFuture<>();
 
-    /** To the owner actor: no entity of the shard is in memory any more. */
+    /** Sent to the owner actor when the stopping shard has no active entities left. */
     public enum AllPassivated implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
     }
 
-    /** For a shard whose owner actor has started the ownership epoch {@code epoch}. */
+    /** Creates the host for a shard whose owner actor has started the given ownership epoch. */
     public ShardHost(LocalEntities entities, long epoch, ActorRef ownerActor) {
         this.entities = entities;
         this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
@@ -42,7 +42,7 @@ public final class ShardHost {
         this.ownerActor = ownerActor;
     }
 
-    /** How many entities of the node may be woken at a time. */
+    /** Returns the semaphore that limits concurrent wake-ups of this entity type on the node. */
     public Semaphore wakeupPermits() {
         return entities.wakeupPermits();
     }
@@ -55,7 +55,7 @@ public final class ShardHost {
         return deliveryProgress;
     }
 
-    /** Returns the entities with unanswered stored messages, whether or not they are in memory. */
+    /** Returns the entities with unanswered outbox messages, whether or not they are active. */
     public Collection<UnansweredMessages> unanswered() {
         return deliveryProgress.unanswered();
     }
@@ -68,7 +68,7 @@ public final class ShardHost {
         return ownerActor;
     }
 
-    /** Delivers a request to its entity, and returns the activation that took it. */
+    /** Delivers a request to its entity, and returns the activation that accepted it. */
     public Activation deliver(RequestDelivery delivery) {
         while (true) {
             Activation activation = getOrCreateActivation(delivery.entityId());
@@ -79,24 +79,27 @@ public final class ShardHost {
         }
     }
 
-    /** Whether its entities have been told to leave memory, as it is about to stop. */
+    /** Returns whether the shard is about to stop and its entities are being passivated. */
     boolean isStopping() {
         return isStopping;
     }
 
-    /** Whether its entities come back by themselves, wherever the shard goes. */
+    /** Returns whether this type's entities are remembered, that is, reactivated automatically when the shard moves. */
     public boolean isRemembered() {
         return entities.typeContext().settings().remember() == Remember.ENTITIES;
     }
 
-    /** Has an entity come into memory without a request; for the owner actor. */
+    /** Activates an entity without a request. The owner actor calls this for remembered entities. */
     public void activate(String entityId) {
         if (!isStopping) {
             getOrCreateActivation(entityId).tell(LifecycleCommand.ACTIVATE);
         }
     }
 
-    /** Has an entity come into memory and do what is due; for the shard's agenda. */
+    /**
+     * Activates an entity if needed, then fires its due reminders and resends its outbox. Called by the shard's wake-up
+     * schedule.
+     */
     public void wake(String entityId) {
         while (!isStopping) {
             Activation activation = getOrCreateActivation(entityId);
@@ -107,14 +110,20 @@ public final class ShardHost {
         }
     }
 
-    /** An entity leaves memory. It is not to come back by itself, unless all leave because the shard does. */
+    /**
+     * Removes a passivated entity from the list of remembered entities, unless it was passivated because the shard is
+     * stopping.
+     */
     void removeFromRemembered(Activation activation) {
         if (isRemembered() && !isStopping) {
             ownerActor.tell(new RememberedEntitiesActor.Remove(activation.entityId()), ActorRef.noSender());
         }
     }
 
-    /** Has all entities leave memory when they have handled what came for them; {@link AllPassivated} will come. */
+    /**
+     * Passivates all entities after they have handled their queued messages. The owner actor then receives
+     * {@link AllPassivated}.
+     */
     public void passivateAll() {
         stoppingSinceNanos = System.nanoTime();
         isStopping = true;
@@ -123,7 +132,6 @@ public final class ShardHost {
         notifyOwnerIfEmpty();
     }
 
-    /** An activation is not in use any more. */
     void onActivationClosed(Activation activation) {
         activations.remove(activation.entityId(), activation);
         notifyOwnerIfEmpty();
@@ -131,8 +139,9 @@ public final class ShardHost {
     }
 
     /**
-     * The shard has stopped, as a rule without entities. If Pekko did not want to wait for them, they end now. One whose handler is at work
-     * cannot: until it is done the calling thread waits, as the shard must not start elsewhere while the entity lives here.
+     * Marks the shard as stopped and blocks until all its entities have stopped. Normally none are left, but if Pekko's
+     * hand-off did not wait for them, they are terminated now. A running handler cannot be terminated, so the calling
+     * thread waits for it: the shard must not start on another node while an entity is still active here.
      */
     public void stopAndAwait() {
         isStopped = true;
@@ -142,28 +151,30 @@ public final class ShardHost {
         deliveryProgress.clear();
     }
 
-    /** Whether the shard has stopped, so that its entities must do nothing more. */
+    /** Returns whether the shard has stopped, in which case its entities must do nothing more. */
     boolean isStopped() {
         return isStopped;
     }
 
-    /** For how long its entities have been leaving, in nanoseconds. */
+    /** Returns the time since {@link #passivateAll} was called. */
     long stoppingForNanos(long nowNanos) {
         return nowNanos - stoppingSinceNanos;
     }
 
-    /** The entities in memory. */
     public Collection<Activation> activations() {
         return activations.values();
     }
 
-    /** What an entity does now, as a clause; empty when it is not in memory. */
+    /**
+     * Describes what an entity is doing, for the message of an ask timeout. Returns an empty string if it has no
+     * activation.
+     */
     public String describeProgress(String entityId) {
         Activation activation = activations.get(entityId);
         return activation == null ? "" : activation.describeProgress();
     }
 
-    /** The names of those in memory, for people. */
+    /** Returns the types and IDs of the active entities, for log messages. */
     List<String> activeEntityLabels() {
         return activations.values().stream().map(Activation::label).sorted().toList();
     }
@@ -179,7 +190,10 @@ public final class ShardHost {
         }
     }
 
-    /** {@link #stopAndAwait} marks the shard as over before it looks, and an activation is removed before it looks: so one of them sees both. */
+    /**
+     * {@link #stopAndAwait} sets the flag before it checks the map, and an activation is removed from the map before it
+     * checks the flag, so at least one of them sees both conditions.
+     */
     private void completeStopIfEmpty() {
         if (isStopped && activations.isEmpty()) {
             allEntitiesStopped.complete(null);

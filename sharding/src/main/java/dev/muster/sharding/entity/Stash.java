@@ -8,10 +8,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that wait, in order, while an entity is recovered or writes. When {@value #MAX_REQUESTS} requests of others wait, a further ask is
- * refused. A tell waits in any case, as nobody would hear of its refusal; the bound of the mailbox holds for both. What the entity sends itself is
- * bounded where it is sent: one request of each timer, and as many of pipes as the behavior allows at a time. Not thread safe: the entity's
- * activation owns it.
+ * Buffers an entity's messages, in order, while it recovers or writes. Once {@value #MAX_REQUESTS} requests are
+ * buffered, further asks are rejected. A tell is always accepted, because its sender would not learn of a rejection;
+ * the mailbox's limit still applies to both. The entity's internal messages are bounded at their source: one for each
+ * timer, and one for each pending pipe. Not thread safe: the entity's activation owns it.
  */
 final class Stash {
     static final int MAX_REQUESTS = 1000;
@@ -19,7 +19,7 @@ final class Stash {
     private final Queue<Object> messages = new ArrayDeque<>();
     private int requestCount;
 
-    /** Lets a message wait; false when it is a request too many, which is to be refused. */
+    /** Adds a message. Returns false if it is an ask and the stash is full, in which case the caller must reject it. */
     boolean offer(Object message) {
         if (message instanceof RequestDelivery delivery) {
             if (requestCount >= MAX_REQUESTS && !delivery.replyTo().isOneWay()) {
@@ -30,7 +30,7 @@ final class Stash {
         return messages.add(message);
     }
 
-    /** Takes out what has waited longest; null when nothing waits. */
+    /** Removes and returns the oldest message, or returns null if the stash is empty. */
     @Nullable
     Object poll() {
         Object next = messages.poll();
@@ -44,12 +44,14 @@ final class Stash {
         return messages.stream().anyMatch(condition);
     }
 
-    /** How many requests of others wait. */
+    /** Returns the number of stashed requests, not counting the entity's internal messages. */
     int requestCount() {
         return requestCount;
     }
 
-    /** Takes out the requests of others, one after the other; what the entity sent itself is gone. */
+    /**
+     * Empties the stash, passing each request to {@code action} in order. The entity's internal messages are discarded.
+     */
     void drainRequests(Consumer<RequestDelivery> action) {
         for (Object next = poll(); next != null; next = poll()) {
             if (next instanceof RequestDelivery delivery) {

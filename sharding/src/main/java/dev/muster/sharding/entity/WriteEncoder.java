@@ -13,16 +13,17 @@ import dev.muster.sharding.storage.EntityStorage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes what an entity wants to write, so that nothing has been done when that is not possible. */
+/** Encodes an entity's write before any output is performed, so that a failure to encode leaves no partial effects. */
 final class WriteEncoder {
     private WriteEncoder() {}
 
     /**
-     * What writes the effect; null if it is no write.
+     * Returns the encoded write for an output, or null if the output stores nothing. For an erasure, it only checks
+     * that the entity can be erased now.
      *
      * @param isFromCaller whether the input being handled is an ask or a tell
-     * @throws ReleaseMismatchException when not all members could read what would be stored
-     * @throws WriteBlockedException when stored messages have to be delivered first
+     * @throws ReleaseMismatchException if some member could not read the stored data
+     * @throws WriteBlockedException if pending outbox messages have to be delivered first
      */
     static EntityStorage.@Nullable EncodedWrite encode(
             BehaviorOutput effect,
@@ -65,7 +66,10 @@ final class WriteEncoder {
         return null;
     }
 
-    /** What else is to be remembered from this write on. */
+    /**
+     * Returns the changes to the delivery state that this write must store, after checking that all releases can read
+     * them.
+     */
     private static DeliveryRecord prepareDeliveryChanges(
             EntityTypeContext typeContext,
             EntityStorage.Instance instance,
@@ -94,7 +98,10 @@ final class WriteEncoder {
         return changes;
     }
 
-    /** The same with all that was remembered before. */
+    /**
+     * Returns the whole delivery state including this write's changes, for a durable-state entity, which stores all of
+     * it each time.
+     */
     private static DeliveryRecord prepareFullDeliveryState(
             EntityTypeContext typeContext,
             EntityStorage.Instance instance,

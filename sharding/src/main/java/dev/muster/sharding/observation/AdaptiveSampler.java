@@ -4,8 +4,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Which steps are looked at: a random one in so many, and when that makes too many a second, one in twice as many, four times and so on. A look costs
- * as much as a whole request to an entity in memory, so this bounds what watching takes. Thread safe.
+ * Samples events at a rate that adapts to the load. It picks a random one in n events, and doubles n until the samples
+ * per second are within a limit. This bounds the cost of instrumentation, because one measurement costs as much as a
+ * whole request to an active entity. Thread safe.
  */
 public final class AdaptiveSampler {
     private static final int MAX_WEIGHT = 1 << 12;
@@ -15,14 +16,20 @@ public final class AdaptiveSampler {
     private final LongAdder estimatedEvents = new LongAdder();
     private volatile int weight;
 
-    /** Takes one step in {@code minWeight}, a power of two, as long as these are at most {@code maxSamplesPerSecond}. */
+    /**
+     * Creates a sampler that picks one in {@code minWeight} events, which must be a power of two, as long as that
+     * yields at most {@code maxSamplesPerSecond} samples per second.
+     */
     public AdaptiveSampler(int minWeight, int maxSamplesPerSecond) {
         this.minWeight = minWeight;
         this.maxSamplesPerSecond = maxSamplesPerSecond;
         this.weight = minWeight;
     }
 
-    /** For how many steps the next one stands; 0 if it is not looked at. */
+    /**
+     * Decides whether to sample the next event. Returns the number of events that the sample represents, or 0 if the
+     * event is skipped.
+     */
     public int nextSampleWeight() {
         int currentWeight = weight;
         if (currentWeight > 1 && (ThreadLocalRandom.current().nextInt() & (currentWeight - 1)) != 0) {
@@ -32,7 +39,10 @@ public final class AdaptiveSampler {
         return currentWeight;
     }
 
-    /** So much time has passed since this was called last. */
+    /**
+     * Recomputes the sampling rate from the number of events since the previous call, which was {@code elapsedNanos}
+     * ago.
+     */
     public void adaptToLoad(long elapsedNanos) {
         double perSecond = estimatedEvents.sumThenReset() * 1e9 / Math.max(1, elapsedNanos);
         int newWeight = minWeight;

@@ -10,7 +10,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;
 
-/** How long the latest asks of this node took. They are timed only while somebody wants to know, and for half a minute after that. Thread safe. */
+/**
+ * Tracks the latency percentiles of this node's recent asks. To avoid overhead, recording starts with the first query
+ * and stops 30 seconds after the last one. Thread safe.
+ */
 public final class AskLatencies implements Extension {
     private static final PerSystemExtensionId<AskLatencies> ID =
             new PerSystemExtensionId<>(system -> new AskLatencies(Observers.of(system)));
@@ -24,19 +27,21 @@ public final class AskLatencies implements Extension {
     private volatile long lastQueryNanos;
     private boolean isRecording;
 
-    /** Of up to 1024 asks in the last ten seconds. */
+    /** The latency percentiles of up to 1024 asks in the last ten seconds. */
     public record LatencyPercentiles(Duration median, Duration p99) {}
 
     AskLatencies(Observers observers) {
         this.observers = observers;
     }
 
-    /** Those of an actor system. */
     public static AskLatencies of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }
 
-    /** By entity type, without those that nobody has asked of late; so it is empty at first. */
+    /**
+     * Returns the percentiles of each entity type that has had recent asks, and starts recording if necessary. The
+     * first call therefore returns an empty map.
+     */
     public synchronized SortedMap<String, LatencyPercentiles> latenciesByType() {
         long nowNanos = System.nanoTime();
         lastQueryNanos = nowNanos;
@@ -60,7 +65,7 @@ public final class AskLatencies implements Extension {
         return Duration.ofNanos(sorted[(sorted.length * percent + 99) / 100 - 1]);
     }
 
-    @SuppressWarnings("UnusedVariable") // what a recorder is given
+    @SuppressWarnings("UnusedVariable") // The signature is dictated by the recorder interface.
     private void record(EntityStep step, EntityStep.Result result, long durationNanos, int bytes, int weight) {
         long nowNanos = System.nanoTime();
         if (nowNanos - lastQueryNanos > IDLE_TIMEOUT_NANOS) {
@@ -78,7 +83,7 @@ public final class AskLatencies implements Extension {
         samplesByType.clear();
     }
 
-    /** A ring of times, and when each ended. */
+    /** A ring buffer of ask durations and their end times. */
     private static final class SampleRing {
         private final long[] endTimesNanos = new long[MAX_SAMPLES];
         private final long[] durationsNanos = new long[MAX_SAMPLES];

@@ -7,8 +7,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
- * The entity that one thread runs, in the MDC of whatever that thread logs. Three entries cost a quarter of what a request to an entity in memory does.
- * So with Logback they are made only when a logger is called; other backends get them each time.
+ * Adds the type, id and node of the entity that a thread is running to the logging MDC. Setting the three entries costs
+ * a quarter as much as a whole request to an active entity. With Logback, they are therefore set lazily, when a logger
+ * is called; with other backends, they are set every time.
  */
 public final class EntityMdc {
     private static final String TYPE_KEY = "entityType";
@@ -21,19 +22,22 @@ public final class EntityMdc {
     private @Nullable LoggedEntity currentEntity;
     private boolean isPopulated;
 
-    /** An entity, as far as log lines name it. */
+    /** The attributes of an entity that appear in the MDC. */
     public interface LoggedEntity {
         String entityType();
 
         String entityId();
 
-        /** The address of its node. */
+        /** Returns the address of the entity's node. */
         String node();
     }
 
     private EntityMdc() {}
 
-    /** Has Logback say when a logger is called, if it is the backend. It forgets that when it is stopped, so each node that starts asks for it. */
+    /**
+     * Installs the hook that populates the MDC lazily, if Logback is the backend. Logback drops the hook when it is
+     * stopped, so every starting node calls this method.
+     */
     static synchronized void hookIntoLogback() {
         ILoggerFactory backend = LoggerFactory.getILoggerFactory();
         if (!isLazy && backend.getClass().getName().equals("ch.qos.logback.classic.LoggerContext")) {
@@ -41,7 +45,7 @@ public final class EntityMdc {
         }
     }
 
-    /** This thread begins to run an entity; the same thread has to {@link #exit} the result. */
+    /** Marks the current thread as running an entity. The same thread must call {@link #exit} on the result. */
     public static EntityMdc enter(LoggedEntity entity) {
         EntityMdc mdc = PER_THREAD.get();
         mdc.currentEntity = entity;
@@ -51,7 +55,7 @@ public final class EntityMdc {
         return mdc;
     }
 
-    /** The thread runs the entity no more. */
+    /** Marks the current thread as no longer running the entity, and removes the MDC entries. */
     public void exit() {
         currentEntity = null;
         if (isPopulated) {

@@ -3,56 +3,59 @@ package dev.muster.sharding.observation;
 import java.util.Locale;
 
 /**
- * Something that is done for an entity.
+ * Describes an operation on an entity that can be timed and traced, such as an ask, a write or a recovery.
  *
- * @param entityId empty for a hand-off, which is of a whole shard
- * @param requestName the name of the request's class; empty if the step is not for one request
+ * @param entityId the entity's id; empty for a hand-off, which concerns a whole shard
+ * @param requestName the simple name of the request's class; empty if the step does not belong to a single request
  */
 public record EntityStep(Kind kind, String entityType, String entityId, String requestName) {
-    /** What is done, and where it is seen. */
+    /** The type of operation, which also determines the node on which it is measured. */
     public enum Kind {
-        /** At the caller, until the answer is there. */
+        /** An ask, measured at the caller until the reply arrives. */
         ASK,
-        /** At the caller; it takes no time, and is seen in traces only. */
+        /** A one-way message, observed at the sender. It has no duration and appears only in traces. */
         TELL,
-        /** At the owner, from taking a request until it is answered, with its write. */
+        /** The handling of a request on the entity's node, measured until the reply and including any write. */
         HANDLE,
         /** One write to the store. */
         PERSIST,
-        /** An entity comes into memory. */
+        /** The recovery of an entity from the store when it is activated. */
         RECOVER,
-        /** An entity waits for what it has piped to itself; seen in traces only. */
+        /** An entity's wait for a stage that it has piped to itself. It appears only in traces. */
         PIPE,
-        /** At the former owner, from the moment that a shard is to move until it has stopped there. */
+        /**
+         * A shard hand-off, measured on the previous owner from the start of the move until the shard has stopped
+         * there.
+         */
         HAND_OFF;
 
         private final String label = name().toLowerCase(Locale.ROOT).replace("_", "");
 
-        /** Its name in metrics and traces. */
+        /** Returns the name used in metrics and traces. */
         public String label() {
             return label;
         }
     }
 
-    /** How it has ended. */
+    /** The outcome of a step. */
     public enum Result {
         SUCCESS,
-        /** The entity has said no. */
+        /** The entity rejected the request. */
         REJECTED,
-        /** Nothing was done, and it may be tried again. */
+        /** The request was not accepted, because of overload or a shard move, and can safely be retried. */
         REFUSED,
         TIMEOUT,
         FAILED;
 
         private final String label = name().toLowerCase(Locale.ROOT);
 
-        /** Its name in metrics and traces. */
+        /** Returns the name used in metrics and traces. */
         public String label() {
             return label;
         }
     }
 
-    /** Another step for the same request. */
+    /** Returns a step of a different kind for the same entity and request. */
     EntityStep withKind(Kind newKind) {
         return new EntityStep(newKind, entityType, entityId, requestName);
     }

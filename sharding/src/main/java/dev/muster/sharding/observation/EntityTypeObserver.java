@@ -3,9 +3,12 @@ package dev.muster.sharding.observation;
 import dev.muster.sharding.observation.EntityStep.Kind;
 import org.jspecify.annotations.Nullable;
 
-/** Begins the activities of one entity type. Each is null if it is neither timed nor part of a trace, as most are. Thread safe. */
+/**
+ * Starts the {@link ObservedActivity} for each step of one entity type. The {@code start} methods return null if the
+ * step is neither timed nor traced, which is the common case. Thread safe.
+ */
 public final class EntityTypeObserver {
-    /** Of each kind of step. */
+    /** The limit applies to each kind of step separately. */
     private static final int MAX_TIMED_PER_SECOND = 20_000;
 
     private final Observers observers;
@@ -19,12 +22,15 @@ public final class EntityTypeObserver {
         this.entityType = entityType;
     }
 
-    /** This thread asks an entity. */
+    /** Starts observing an ask that the current thread sends. */
     public @Nullable ObservedActivity startAsk(String entityId, Class<?> requestClass) {
         return startSenderActivity(Kind.ASK, entityId, requestClass, nextSampleWeight(askSampler));
     }
 
-    /** This thread tells an entity something; returns the trace context that goes with it. */
+    /**
+     * Records a span for a one-way message that the current thread sends, and returns the trace context to attach to
+     * the message.
+     */
     public String traceTell(String entityId, Class<?> requestClass) {
         ObservedActivity activity = startSenderActivity(Kind.TELL, entityId, requestClass, 0);
         if (activity == null) {
@@ -34,18 +40,18 @@ public final class EntityTypeObserver {
         return activity.traceContext();
     }
 
-    /** An entity takes a request that came with a trace context. */
+    /** Starts observing the handling of a request, continuing the trace context that came with it. */
     public @Nullable ObservedActivity startHandling(String entityId, Class<?> requestClass, String traceContext) {
         return startReceiverActivity(
                 Kind.HANDLE, entityId, requestClass, nextSampleWeight(handleSampler), traceContext);
     }
 
-    /** An entity is read from the store, because of a request that came with a trace context. */
+    /** Starts observing an entity's recovery, continuing the trace context of the request that triggered it. */
     public @Nullable ObservedActivity startRecovery(String entityId, String traceContext) {
         return startReceiverActivity(Kind.RECOVER, entityId, null, nextSampleWeight(recoverySampler), traceContext);
     }
 
-    /** A shard has been handed off, or that has been given up. */
+    /** Records the duration of a shard hand-off that has completed or was abandoned. */
     public void recordHandOff(EntityStep.Result result, long durationNanos) {
         observers.record(
                 new EntityStep(Kind.HAND_OFF, entityType, "", ""), result, durationNanos, StepRecorder.NO_SIZE, 1);

@@ -3,10 +3,12 @@ package dev.muster.sharding.observation;
 import java.time.Duration;
 
 /**
- * Exponential decay without touching what decays: instead of shrinking all counters as time goes by, later events weigh more
- * (forward decay: Cormode, Shkapenyuk, Srivastava and Xu, ICDE 2009, section III). Not thread safe.
+ * Implements exponential decay without updating every counter. Instead of shrinking the counters over time, it gives
+ * later events a higher weight (forward decay: Cormode, Shkapenyuk, Srivastava and Xu, ICDE 2009, section III). Not
+ * thread safe.
  *
- * <p>Weights double with each half-life. Before they get too large the owner has to scale its counters: see {@link #advanceTo}.
+ * <p>Weights double with each half-life. Before they grow too large, the owner has to rescale its counters; see
+ * {@link #advanceTo}.
  */
 final class ForwardDecay {
     private static final double RESCALE_THRESHOLD = 1L << 40;
@@ -27,7 +29,10 @@ final class ForwardDecay {
         currentNanos = nowNanos;
     }
 
-    /** Goes on to {@code nowNanos}; by what all counters must be multiplied first, mostly 1. Time that goes back stands still. */
+    /**
+     * Advances the clock and returns the factor by which the owner must multiply all of its counters, which is usually
+     * 1. A time earlier than the current one is ignored.
+     */
     double advanceTo(long nowNanos) {
         if (nowNanos - currentNanos <= 0) {
             return 1;
@@ -43,14 +48,14 @@ final class ForwardDecay {
         return factor;
     }
 
-    /** What an event weighs at the time reached. */
+    /** Returns the weight of an event at the current time. */
     double currentWeight() {
         return weight;
     }
 
     /**
-     * By what a counter is to be multiplied to make it a rate per second at the time reached. A steady rate r has made a
-     * counter of r (1 - e^-at) / a after the time t.
+     * Returns the factor that converts a counter to a rate per second at the current time. With the decay rate a, a
+     * steady event rate r yields a counter of r (1 - e^-at) / a after the time t.
      */
     double ratePerSecondFactor() {
         double warmUpFraction = -Math.expm1(-decayRatePerNano * Math.max(1_000_000_000L, currentNanos - startNanos));

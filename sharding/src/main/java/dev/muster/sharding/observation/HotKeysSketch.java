@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The most frequent ids of a stream in bounded memory: Space-Saving (Metwally, Agrawal and El Abbadi 2005) with the minimum in a
- * heap, and counters that decay. An id that is not known takes over the smallest counter and its count, which is then its
- * possible error.
+ * Estimates the most frequent ids in a stream using bounded memory. This is the Space-Saving algorithm (Metwally,
+ * Agrawal and El Abbadi 2005), with a min-heap of exponentially decaying counters. An untracked id takes over the
+ * smallest counter and inherits its count, which becomes the id's maximum error.
  *
- * <p>With n counters, of everything that was recorded (decayed): every id with more than 1/n of it is known; no count is too low,
- * and none is too high by more than 1/n of it (their theorems 1 and 2, lemma 3, which hold for weights, too). A count-min sketch
- * with a heap needs about e times the counters, several rows of them and the heap of ids beside, for the same error and that
- * only with high probability.
+ * <p>With n counters and a decayed total of N messages, every id with more than N/n messages is tracked, no count is
+ * too low, and no count is too high by more than N/n (theorems 1 and 2 and lemma 3 of the paper, which also hold for
+ * weighted events). For the same error, a count-min sketch would need about e times as many counters in each of several
+ * rows, plus a heap of ids, and its bound would hold only with high probability.
  *
  * <p>Not thread safe.
  */
@@ -27,7 +27,7 @@ public final class HotKeysSketch {
     private final ForwardDecay decay;
     private int size;
 
-    /** With {@code counterCount} counters, 1 or more; after {@code halfLife} without messages a rate has halved. */
+    /** Creates a sketch with at least one counter. An id's rate halves after each {@code halfLife} without messages. */
     public HotKeysSketch(int counterCount, Duration halfLife, long nowNanos) {
         if (counterCount < 1) {
             throw new IllegalArgumentException("counters must be at least 1, was " + counterCount);
@@ -37,7 +37,7 @@ public final class HotKeysSketch {
         decay = new ForwardDecay(halfLife, nowNanos);
     }
 
-    /** Counts {@code messageCount} for the entity {@code id}. */
+    /** Records a number of messages to an entity. */
     public void record(String id, long messageCount, long nowNanos) {
         applyDecay(nowNanos);
         Counter counter = byId.get(id);
@@ -49,7 +49,7 @@ public final class HotKeysSketch {
         siftDown(counter);
     }
 
-    /** What is known now. */
+    /** Returns the current message rates of the tracked entities. */
     public HotKeysSummary summarize(long nowNanos) {
         applyDecay(nowNanos);
         double scale = decay.ratePerSecondFactor();

@@ -8,26 +8,25 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What one {@link HotKeysSketch} knew at one time, or several together.
+ * A snapshot of the message rates in one {@link HotKeysSketch}, or in several that were merged.
  *
- * @param hottest the known entities, hottest first; ids in their order where rates are equal
- * @param maxUntrackedRate no other entity gets more messages a second than this
+ * @param hottest the tracked entities by descending rate, with ties ordered by id
+ * @param maxUntrackedRate an upper bound on the messages per second of any entity that is not listed
  */
 public record HotKeysSummary(List<HotEntity> hottest, double maxUntrackedRate) {
     private static final Comparator<HotEntity> HOTTEST_FIRST =
             Comparator.comparingDouble(HotEntity::perSecond).reversed().thenComparing(HotEntity::id);
 
-    /** Nothing has been recorded. */
     public static final HotKeysSummary EMPTY = new HotKeysSummary(List.of(), 0);
 
-    /** Sorts. */
     public HotKeysSummary {
         hottest = hottest.stream().sorted(HOTTEST_FIRST).toList();
     }
 
     /**
-     * What both know of streams that were counted apart, by two threads or two nodes (Agarwal et al., "Mergeable Summaries",
-     * PODS 2012, section 3). Rates add up; an entity that one of them does not know may have had as much there as its others.
+     * Merges the summaries of two streams that were counted separately, such as by two threads or two nodes (Agarwal et
+     * al., "Mergeable Summaries", PODS 2012, section 3). Rates are added. An entity that is missing from one summary is
+     * assumed to have that summary's upper bound for unlisted entities, which is also added to its uncertainty.
      */
     public HotKeysSummary merge(HotKeysSummary other) {
         Map<String, HotEntity> theirs = new TreeMap<>();
@@ -44,7 +43,7 @@ public record HotKeysSummary(List<HotEntity> hottest, double maxUntrackedRate) {
         return new HotKeysSummary(merged, maxUntrackedRate + other.maxUntrackedRate);
     }
 
-    /** The {@code maxEntities} hottest of them. */
+    /** Returns a summary of only the hottest entities, with the upper bound raised to cover those that were dropped. */
     public HotKeysSummary limit(int maxEntities) {
         if (hottest.size() <= maxEntities) {
             return this;

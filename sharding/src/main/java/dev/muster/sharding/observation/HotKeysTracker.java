@@ -6,9 +6,13 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.IntStream;
 
 /**
- * Finds the hot keys of one entity type from many threads. One message in sixteen, or fewer under high load, is counted for all that it stands for.
- * It is chosen by chance, so that no pattern in the traffic can hide; the rest cost one draw. Threads count into stripes of their own; one that
- * finds its stripe taken tries the next, and waits only if all are taken. Thread safe.
+ * Tracks the hot keys and per-shard message rates of one entity type, for messages from many threads. Thread safe.
+ *
+ * <p>It samples one message in sixteen, or fewer under high load, and weights each sample accordingly. Sampling is
+ * random, so that no traffic pattern can evade it, and an unsampled message costs only one random number.
+ *
+ * <p>The counters are striped to reduce contention. A thread whose stripe is locked tries the next one, and blocks only
+ * if all of them are locked.
  */
 public final class HotKeysTracker {
     private static final int MIN_SAMPLE_WEIGHT = 16;
@@ -19,7 +23,7 @@ public final class HotKeysTracker {
 
     private final AdaptiveSampler sampler = new AdaptiveSampler(MIN_SAMPLE_WEIGHT, MAX_SAMPLES_PER_SECOND);
     private final Stripe[] stripes;
-    /** Belongs to whoever ticks. */
+    /** Accessed only by the thread that calls {@link #tick}. */
     private long lastTickNanos;
 
     public HotKeysTracker(int shardCount) {
@@ -33,7 +37,7 @@ public final class HotKeysTracker {
                 .toArray(Stripe[]::new);
     }
 
-    /** Counts a message to an entity. */
+    /** Records a message to an entity, if it is sampled. */
     public void record(String id, int shard) {
         int sampleWeight = sampler.nextSampleWeight();
         if (sampleWeight > 0) {
@@ -41,7 +45,7 @@ public final class HotKeysTracker {
         }
     }
 
-    /** Time has passed. One thread at a time. */
+    /** Adapts the sampling rate to the recent load. Must not be called concurrently. */
     public void tick(long nowNanos) {
         sampler.adaptToLoad(nowNanos - lastTickNanos);
         lastTickNanos = nowNanos;
@@ -62,7 +66,7 @@ public final class HotKeysTracker {
         ownStripe.recordAndUnlock(id, shard, sampleWeight, nowNanos);
     }
 
-    /** The hottest entities now. */
+    /** Returns the entities with the highest current message rates. */
     public HotKeysSummary summarize() {
         return Arrays.stream(stripes)
                 .map(Stripe::summarize)
@@ -70,7 +74,7 @@ public final class HotKeysTracker {
                 .limit(COUNTERS);
     }
 
-    /** The messages a second of each shard now, by its number. */
+    /** Returns the current messages per second of each shard, indexed by shard number. */
     public double[] messageRatesByShard() {
         return Arrays.stream(stripes)
                 .map(Stripe::shardRatesPerSecond)
@@ -81,7 +85,7 @@ public final class HotKeysTracker {
     }
 
     private record Stripe(ReentrantLock lock, HotKeysSketch sketch, ShardRates shardRates) {
-        /** With the lock held, which it gives back. */
+        /** Records a sample and releases the lock, which the caller must hold. */
         void recordAndUnlock(String id, int shard, int sampleWeight, long nowNanos) {
             try {
                 sketch.record(id, sampleWeight, nowNanos);

@@ -9,7 +9,10 @@ import ch.qos.logback.core.spi.FilterReply;
 import org.slf4j.ILoggerFactory;
 import org.slf4j.Marker;
 
-/** Runs before Logback looks at any call of a logger, and stays when its configuration is read again. Loaded only where Logback is the backend. */
+/**
+ * A Logback filter that runs an action before every logger call and survives reconfiguration. This class is loaded only
+ * if Logback is the backend.
+ */
 final class LogbackHook extends TurboFilter implements LoggerContextListener {
     private final Runnable beforeLogCall;
     private final Runnable whenStopped;
@@ -19,7 +22,7 @@ final class LogbackHook extends TurboFilter implements LoggerContextListener {
         this.whenStopped = whenStopped;
     }
 
-    /** False if Muster's classes do not see the Logback that is in use. */
+    /** Installs the hook. Returns false if the Logback in use is not the one visible to Muster's class loader. */
     static boolean install(ILoggerFactory backend, Runnable beforeLogCall, Runnable whenStopped) {
         if (!(backend instanceof LoggerContext context)) {
             return false;
@@ -37,7 +40,7 @@ final class LogbackHook extends TurboFilter implements LoggerContextListener {
         return FilterReply.NEUTRAL;
     }
 
-    /** It comes first, so that other filters can go by the MDC. */
+    /** Registers this filter in first position, so that other filters can use the MDC. */
     @Override
     public void onReset(LoggerContext context) {
         start();

@@ -10,7 +10,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A step that is under way, and is timed or traced or both. Any thread may end it; the first end counts. What observers throw stays in here. */
+/**
+ * An entity step in progress that is being timed, traced or both. Any thread may end it, and only the first call to
+ * {@code end} has an effect. Exceptions thrown by observers never reach the caller.
+ */
 public final class ObservedActivity {
     private final Observers observers;
     private final EntityStep step;
@@ -37,7 +40,10 @@ public final class ObservedActivity {
         }
     }
 
-    /** The trace context of what is sent because of an activity. */
+    /**
+     * Returns the trace context to attach to messages that an activity sends, or {@link TraceContext#NONE} if it is
+     * null or not traced.
+     */
     public static String traceContextOf(@Nullable ObservedActivity activity) {
         return activity == null ? TraceContext.NONE : activity.traceContext();
     }
@@ -46,12 +52,12 @@ public final class ObservedActivity {
         return span == null ? TraceContext.NONE : span.traceContext();
     }
 
-    /** The write that is part of this. */
+    /** Starts a child activity for a write to the store. */
     public ObservedActivity startPersist() {
         return startChild(EntityStep.Kind.PERSIST, sampleWeight);
     }
 
-    /** The wait for something that this has piped; null if this is in no trace. */
+    /** Starts a child activity for waiting on a piped stage. Returns null if this activity is not traced. */
     public @Nullable ObservedActivity startPipe() {
         return span == null ? null : startChild(EntityStep.Kind.PIPE, 0);
     }
@@ -63,17 +69,17 @@ public final class ObservedActivity {
                 observers, childStep, childWeight, () -> parent == null ? null : parent.startChild(childStep));
     }
 
-    /** It is about so many bytes; said before its end. */
+    /** Sets the payload size to record. Call this before the activity ends. */
     public void setSizeBytes(int size) {
         bytes = size;
     }
 
-    /** Runs code of the user, so that what it calls becomes part of the trace. */
+    /** Runs user code inside this activity's span, so that the calls it makes become part of the trace. */
     public <T> T runInSpan(Supplier<T> code) {
         return runInScope(Tracer.Span::enter, code);
     }
 
-    /** Runs what has waited for this, in the span of whoever began it. */
+    /** Runs code, such as a caller's callbacks, inside the span in which this activity was started. */
     public <T> T runInParentSpan(Supplier<T> code) {
         return runInScope(Tracer.Span::enterParent, code);
     }
@@ -95,12 +101,12 @@ public final class ObservedActivity {
         }
     }
 
-    /** It has ended with what a caller gets: a failure, or none. */
+    /** Ends the activity and derives its result from the caller's exception, which is null on success. */
     public void end(@Nullable Throwable failure) {
         end(classifyFailure(failure), failure);
     }
 
-    /** It has ended, perhaps because something was thrown. */
+    /** Ends the activity with an explicit result and, optionally, the exception that caused it. */
     public void end(Result result, @Nullable Throwable failure) {
         if (!hasEnded.compareAndSet(false, true)) {
             return;

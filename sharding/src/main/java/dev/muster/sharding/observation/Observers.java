@@ -12,7 +12,10 @@ import org.apache.pekko.actor.Extension;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** Who watches the entities of one actor system. They may come and go at any time; without any, nothing is measured. Thread safe. */
+/**
+ * A Pekko extension that holds the metric recorders and the tracer that observe a node's entities. They can be added
+ * and removed at any time, and nothing is measured while there are none. Thread safe.
+ */
 public final class Observers implements Extension {
     private static final Logger LOG = OneLineLogger.of(Observers.class);
     private static final PerSystemExtensionId<Observers> ID = new PerSystemExtensionId<>(system -> {
@@ -29,17 +32,16 @@ public final class Observers implements Extension {
 
     Observers() {}
 
-    /** Those of an actor system. */
     public static Observers of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }
 
-    /** What the entities of a type tell their steps to. */
+    /** Returns the observer to which the entities of a type report their steps. */
     public EntityTypeObserver forEntityType(String entityType) {
         return observersByType.computeIfAbsent(entityType, name -> new EntityTypeObserver(this, name));
     }
 
-    /** Gives it the times from now on. */
+    /** Adds a recorder, which receives the timings of steps from now on. */
     public synchronized void addRecorder(StepRecorder recorder) {
         recorders.add(recorder);
         isTiming = true;
@@ -51,9 +53,9 @@ public final class Observers implements Extension {
     }
 
     /**
-     * Has it make spans from now on.
+     * Sets the tracer that creates spans from now on.
      *
-     * @throws IllegalStateException if another one does that
+     * @throws IllegalStateException if the node already has a tracer
      */
     public synchronized void addTracer(Tracer newTracer) {
         if (tracer != null) {
@@ -68,7 +70,7 @@ public final class Observers implements Extension {
         }
     }
 
-    /** Time has passed. */
+    /** Adapts the sampling rates of all entity types to the recent load. Called periodically. */
     public synchronized void tick(long nowNanos) {
         long elapsedNanos = nowNanos - lastTickNanos;
         lastTickNanos = nowNanos;
@@ -79,7 +81,10 @@ public final class Observers implements Extension {
         return isTiming;
     }
 
-    /** Whether this thread is in a trace. Each request asks it, and the JIT would not inline {@link #tracer} before a tracer's class is loaded. */
+    /**
+     * Returns whether the current thread is in a sampled trace. Every request calls this. It is a separate method
+     * because the JIT does not inline {@link #tracer} until a tracer class has been loaded.
+     */
     boolean isInTrace() {
         Tracer currentTracer = tracer;
         return currentTracer != null && currentTracer.isInTrace();
@@ -100,7 +105,10 @@ public final class Observers implements Extension {
         }
     }
 
-    /** No request fails because of who watches it. */
+    /**
+     * Logs the first exception from a recorder or tracer and ignores later ones, so that an observer never fails a
+     * request.
+     */
     void onObserverFailure(RuntimeException e) {
         if (hasLoggedFailure.compareAndSet(false, true)) {
             LOG.warn("Failed to record a metric or a trace span; further failures will not be logged", e);

@@ -1,15 +1,19 @@
 package dev.muster.sharding.observation;
 
-/** Takes the times of steps. It is called by the threads that do them, so it must be quick. */
+/**
+ * Receives the timings of entity steps, for example to update metrics. It is called on the threads that execute the
+ * steps, so it must be fast.
+ */
 public interface StepRecorder {
-    /** The size of what was never encoded. */
+    /** The size reported for a payload that was never encoded. */
     int NO_SIZE = -1;
 
     /**
-     * A step has ended.
+     * Records a completed step.
      *
-     * @param sizeBytes of an ask's reply, of a request that is handled, or of what is written; or {@link #NO_SIZE}
-     * @param sampleWeight for how many steps this one stands: 1, unless there are so many that only some are timed
+     * @param sizeBytes the encoded size of an ask's reply, a handled request or a write, or {@link #NO_SIZE}
+     * @param sampleWeight the number of steps that this sample represents; 1 unless the load is so high that steps are
+     *     sampled
      */
     void record(EntityStep step, EntityStep.Result result, long durationNanos, int sizeBytes, int sampleWeight);
 }

@@ -3,19 +3,23 @@ package dev.muster.sharding.observation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place of a message in a trace, as one text: the header {@code traceparent} of W3C Trace Context, then a blank and {@code tracestate} if there is
- * one. Baggage does not travel, as it would be stored with messages and reminders.
+ * Encodes the trace context of a message as a single string: the W3C Trace Context header {@code traceparent}, followed
+ * by a space and {@code tracestate} if there is one. Baggage is not propagated, because it would be stored with outbox
+ * messages and reminders.
  */
 public final class TraceContext {
-    /** That of a message in no trace. */
+    /** The context of a message that is not part of a trace. */
     public static final String NONE = "";
 
-    /** The standard asks to pass on 512 characters of state. */
+    /** Leaves room for the 512 characters of {@code tracestate} that the standard asks implementations to propagate. */
     public static final int MAX_LENGTH = 600;
 
     private TraceContext() {}
 
-    /** The text for the two headers. What is too long or not ASCII is left out. */
+    /**
+     * Combines the two headers. A {@code tracestate} that is too long or not printable ASCII is omitted, and such a
+     * {@code traceparent} yields {@link #NONE}.
+     */
     public static String fromHeaders(@Nullable String parent, @Nullable String state) {
         if (parent == null || !isShortPrintableAscii(parent) || parent.contains(" ")) {
             return NONE;
@@ -24,13 +28,13 @@ public final class TraceContext {
         return isShortPrintableAscii(combined) ? combined : parent;
     }
 
-    /** The header {@code traceparent}. */
+    /** Extracts the {@code traceparent} header. */
     public static String traceparentOf(String context) {
         int spaceIndex = context.indexOf(' ');
         return spaceIndex < 0 ? context : context.substring(0, spaceIndex);
     }
 
-    /** The header {@code tracestate}, if there is one. */
+    /** Extracts the {@code tracestate} header, or returns null if there is none. */
     public static @Nullable String tracestateOf(String context) {
         int spaceIndex = context.indexOf(' ');
         return spaceIndex < 0 ? null : context.substring(spaceIndex + 1);

@@ -2,32 +2,41 @@ package dev.muster.sharding.observation;
 
 import org.jspecify.annotations.Nullable;
 
-/** Makes spans of steps. It begins no trace: a step that is not part of one costs next to nothing. Thread safe. */
+/**
+ * Creates trace spans for entity steps. It only continues existing traces and never starts one, so a step outside a
+ * trace costs almost nothing. Thread safe.
+ */
 public interface Tracer {
-    /** Whether this thread is in a span of a trace that is sampled. */
+    /** Returns whether the current thread is in a span of a sampled trace. */
     boolean isInTrace();
 
-    /** A span below the one that this thread is in. */
+    /** Starts a child of the current thread's span. */
     Span startSpan(EntityStep step);
 
-    /** A span below the one that has this {@linkplain Span#traceContext context}, which may be on another node and long over. */
+    /**
+     * Starts a child of the span with the given {@linkplain Span#traceContext trace context}. That span may be on
+     * another node and may have ended long ago.
+     */
     Span startSpanFromContext(EntityStep step, String traceContext);
 
-    /** One step in a trace. */
+    /** The span of one step in a trace. */
     interface Span {
-        /** What travels with the messages that it sends: see {@link TraceContext}. Empty for a span that was resumed. */
+        /**
+         * Returns the {@link TraceContext} to attach to the messages that this span sends. It is empty for a span that
+         * was started from a propagated context.
+         */
         String traceContext();
 
-        /** A span below this one. */
+        /** Starts a child of this span. */
         Span startChild(EntityStep step);
 
-        /** Has this thread be in this span, until it runs the result. */
+        /** Makes this the current thread's span, and returns an action that restores the previous one. */
         Runnable enter();
 
-        /** The same for the span in which this one was begun. */
+        /** Like {@link #enter}, but enters the span in which this one was started. */
         Runnable enterParent();
 
-        /** Called once. */
+        /** Ends the span. Called exactly once. */
         void end(EntityStep.Result result, @Nullable Throwable failure);
     }
 }

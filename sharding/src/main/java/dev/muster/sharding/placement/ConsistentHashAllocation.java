@@ -36,8 +36,9 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.FutureConverters;
 
 /**
- * Pekko's question where shards go, answered by {@link PlacementPolicy}: translates regions to addresses and back. The shard
- * coordinator calls it, from its own thread; an answer that cannot be given fails its future, which Pekko retries.
+ * Implements Pekko's shard allocation strategy on top of {@link PlacementPolicy}, translating between region actors and
+ * host addresses. The shard coordinator calls it on its own thread. If no region can be chosen, the returned future
+ * fails and Pekko retries.
  */
 public final class ConsistentHashAllocation extends ShardCoordinator.AbstractShardAllocationStrategy {
     private static final Set<MemberStatus> UP_STATUSES =
@@ -51,10 +52,11 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     private volatile @Nullable CachedPlacement cachedPlacement;
 
     /**
-     * For the shards of the entity type {@code typeName}.
+     * Creates the strategy for one entity type.
      *
-     * @param prepareHandOffs brings shards to rest where they are, and says which of them are: only they are moved
-     * @throws IllegalArgumentException if the roles of this node say two weights or two zones, or none that exists
+     * @param prepareHandOffs quiesces the given shards on their hosts and returns those that quiesced; only these are
+     *     moved
+     * @throws IllegalArgumentException if the roles of this node contain two weights, two zones or an invalid value
      */
     public ConsistentHashAllocation(
             ActorSystem system,
@@ -70,8 +72,9 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     }
 
     /**
-     * Answers once no removed member can act any more, which is so at once where Muster has downed it. Never, when no region of a member that hosts
-     * the type is left: Pekko does not ask either when it has no region, and writes an error for each answer that there is no host.
+     * Completes once no removed member can still act for its entities, which is immediately if Muster downed the
+     * member. It never completes if no hosting member has a region: Pekko itself does not allocate without regions, and
+     * it would log an error for every failed future.
      */
     @Override
     public Future<ActorRef> allocateShard(
@@ -82,16 +85,22 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
                         : lease.othersEnded().thenApply(ended -> regionFor(shardId, currentShardAllocations)));
     }
 
-    /** A region for each of these shards, which have none; nothing where {@link #allocateShard} would wait or fail. */
+    /**
+     * Chooses a region for each of the unassigned shards. Returns an empty map in the cases where
+     * {@link #allocateShard} would wait or fail.
+     */
     public Map<String, ActorRef> allocateShards(Set<String> shardIds, Map<ActorRef, IndexedSeq<String>> allocations) {
         boolean mayPlace = lease.othersEnded().toCompletableFuture().isDone();
-        // A journal may remember shards of a cluster that had more.
+        // The journal may remember shards from a cluster that was configured with more shards.
         SortedSet<ShardId> shards = parseShardIds(shardIds);
         shards.removeIf(shard -> shard.number() >= policy.shards());
         return mayPlace && !shards.isEmpty() ? regionsFor(shards, allocations) : Map.of();
     }
 
-    /** The shards that are worth placing before anybody asks for them, as {@link PlacementPolicy#shouldPreallocateAll} says. */
+    /**
+     * Returns the shards to allocate before they are requested: all or none, as decided by
+     * {@link PlacementPolicy#shouldPreallocateAll}.
+     */
     public List<String> shardsToPreallocate(Map<ActorRef, IndexedSeq<String>> allocations) {
         CurrentClusterState state = cluster.state();
         SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(regionsOfHosts(state, allocations));
@@ -127,7 +136,10 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         return homes;
     }
 
-    /** The shards that are due and at rest. Pekko begins to move them when the future is complete, and asks again meanwhile. */
+    /**
+     * Returns the shards that should move and have been quiesced. Pekko starts moving them when the future completes,
+     * and may call this method again in the meantime.
+     */
     @Override
     public Future<Set<String>> rebalance(
             Map<ActorRef, IndexedSeq<String>> currentShardAllocations, Set<String> rebalanceInProgress) {
@@ -154,7 +166,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
                         quiesced -> quiesced.stream().map(ShardId::toString).collect(Collectors.toUnmodifiableSet())));
     }
 
-    /** Without the regions of members that only coordinate the type. */
+    /** Filters out the regions of members that only coordinate the entity type and do not host it. */
     private Map<ActorRef, IndexedSeq<String>> regionsOfHosts(
             CurrentClusterState state, Map<ActorRef, IndexedSeq<String>> allocations) {
         Set<String> nonHostAddresses = new TreeSet<>();
@@ -175,7 +187,10 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         return hosted;
     }
 
-    /** Answers as last time when nothing has changed: a cluster that starts asks once for each of its shards, and a quiet one every second. */
+    /**
+     * Reuses the last placement if its inputs are unchanged. A starting cluster needs it once per shard, and an idle
+     * cluster once per second.
+     */
     private Optional<HomePlacement> placementFor(Set<String> registered, List<PlacementMember> peers) {
         CachedPlacement cached = cachedPlacement;
         if (cached == null || !cached.registered.equals(registered) || !cached.peers.equals(peers)) {
@@ -186,8 +201,8 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     }
 
     /**
-     * The members that host the type, as placement sees them. The release of the last one that came, and has a region to place shards on, is where a
-     * rollout goes, also when that takes a release back.
+     * Returns the members that host the entity type. The target release of a rollout is the release of the youngest
+     * member that is up, reachable and has a registered region. This also covers rollbacks.
      */
     static List<PlacementMember> hostingMembers(CurrentClusterState state, String typeName, Set<String> registered) {
         Set<Member> unreachable = state.getUnreachable();
@@ -208,7 +223,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
                 .toList();
     }
 
-    /** A member whose roles contradict each other has refused to start its own regions, so its weight does not matter. */
+    /** A member with contradictory roles fails to start its own regions, so its weight does not matter. */
     private static PlacementHost toHost(Member member) {
         String address = hostAndPort(member.address());
         try {
@@ -230,12 +245,12 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         return isLatest ? PlacementMember.Eligibility.ELIGIBLE : PlacementMember.Eligibility.OUTDATED;
     }
 
-    /** Two releases differ in the version that somebody has set, or in what their nodes understand, or both. */
+    /** Identifies a release by the configured application version together with the protocol hash. */
     private static String releaseOf(Member member) {
         return member.appVersion() + " " + ReleaseRoles.protocolHash(member.getRoles());
     }
 
-    /** It stays so while the whole cluster prepares for its shutdown: requests are still answered then. */
+    /** A member still counts as up while the whole cluster prepares to shut down, because it still serves requests. */
     private static boolean isUp(Member member) {
         return UP_STATUSES.contains(member.status());
     }
@@ -244,13 +259,13 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         return names.stream().map(ShardId::parse).collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** A region on this node has a path without a host. */
+    /** The actor path of a local region has no host, so this node's address is used for it. */
     private String addressOf(ActorRef region) {
         Address address = region.path().address();
         return hostAndPort(address.hasGlobalScope() ? address : cluster.selfAddress());
     }
 
-    /** The address as {@link dev.muster.membership.NodeId#address} writes it. */
+    /** Formats the address like {@link dev.muster.membership.NodeId#address}. */
     public static String hostAndPort(Address address) {
         return address.getHost().orElseThrow() + ":" + address.getPort().orElseThrow();
     }

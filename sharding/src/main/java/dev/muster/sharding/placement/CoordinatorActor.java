@@ -46,17 +46,20 @@ import scala.jdk.javaapi.DurationConverters;
 import scala.runtime.BoxedUnit;
 
 /**
- * The coordinator of one entity type. It is Pekko's, with the same table and the same messages, so either can follow the other. It differs in pace:
+ * The shard coordinator of one entity type. It extends Pekko's coordinator and uses the same replicated state and
+ * messages, so either can take over from the other. It only changes how fast shards are placed:
  *
  * <ul>
- *   <li>The write that places one shard places all others that are wanted by then.
- *   <li>That a shard has stopped is written only together with its new home. A coordinator that follows before that starts it at the old one.
- *   <li>The shards of a leaving node go as its {@link DrainSchedule} says, and those of a lost one are placed without being asked for.
- *   <li>It looks for the regions of members, instead of waiting for their next attempt to register.
+ *   <li>The write that allocates one shard also allocates all other shards that are pending at that time.
+ *   <li>The deallocation of a shard is written only together with its new home. A coordinator that takes over before
+ *       that write restarts the shard at its old home.
+ *   <li>The shards of a leaving node move in groups according to its {@link DrainSchedule}. The shards of a lost node
+ *       are reallocated without waiting for requests.
+ *   <li>It looks up the regions of new members instead of waiting for their next registration attempt.
  * </ul>
  *
- * <p>As with Pekko's, nobody hears of a shard's home before the write of it has succeeded. Questions are answered from {@link #state()} during a write,
- * so that never holds what is still being written.
+ * <p>As in Pekko, a shard's home is published only after its write has succeeded. Queries are answered from
+ * {@link #state()} during a write, so that state must never contain uncommitted allocations.
  */
 final class CoordinatorActor extends DDataShardCoordinator {
     private static final Duration NOTIFY_RETRY_INTERVAL = Duration.ofMillis(100);
@@ -64,18 +67,18 @@ final class CoordinatorActor extends DDataShardCoordinator {
     private final ConsistentHashAllocation allocation;
     private final ActorRef ignoreRef =
             ((ExtendedActorSystem) context().system()).provider().ignoreRef();
-    /** Shards without a home that are to get one. */
+    /** Unallocated shards that need a home. */
     private final Set<String> pendingShards = new HashSet<>();
 
     private final Map<ActorRef, DrainSchedule> drainSchedules = new HashMap<>();
-    /** The homes that the write under way has beside the one that Pekko knows of. */
+    /** The allocations that the current write contains in addition to the one that Pekko requested. */
     private Map<String, ActorRef> batch = Map.of();
 
     private enum DrainNextGroup implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
     }
 
-    /** A region that has ended, and the shards that it had. */
+    /** Reports a terminated region and the shards that it hosted. */
     private record RegionLost(ActorRef region, List<String> shards) implements NoSerializationVerificationNeeded {}
 
     CoordinatorActor(
@@ -96,7 +99,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
         this.allocation = allocation;
     }
 
-    /** All that is logged here is Pekko's, and stays under the name of its class. */
+    /** Keeps Pekko's class as the logger name, because all messages logged here come from Pekko. */
     @Override
     public MarkerLoggingAdapter log() {
         ExtendedActorSystem system = (ExtendedActorSystem) context().system();
@@ -104,7 +107,10 @@ final class CoordinatorActor extends DDataShardCoordinator {
                 system.eventStream(), super.log().logSource(), DDataShardCoordinator.class, system.logFilter());
     }
 
-    /** Pekko would wait half a second, in case it hears that a region has ended. Whoever is sent to such a region finds out, and asks again. */
+    /**
+     * Skips the half second that Pekko waits for termination notices of regions. A sender that is routed to a
+     * terminated region detects that and locates the shard again.
+     */
     @Override
     public void watchStateActors() {
         super.watchStateActors();
@@ -132,7 +138,10 @@ final class CoordinatorActor extends DDataShardCoordinator {
                 .orElse(super.active());
     }
 
-    /** A node that leaves is still up, and would seem to be short of shards. The class of Pekko's tick is private. */
+    /**
+     * A leaving node is still up, so a rebalance would treat it as below quota. The tick is matched by name because its
+     * class is private to Pekko.
+     */
     private boolean isRebalanceTickDuringDrain(Product message) {
         return gracefulShutdownInProgress().nonEmpty()
                 && message.productPrefix().equals("RebalanceTick");
@@ -191,7 +200,10 @@ final class CoordinatorActor extends DDataShardCoordinator {
         });
     }
 
-    /** Where entities are remembered, Pekko stores each shard when it is first placed; only those that it has stored can join a batch. */
+    /**
+     * Allocates the other shards to write together with {@code first}. With remembered entities, Pekko persists each
+     * shard when it is first allocated, so only shards that it has already persisted can join the batch.
+     */
     private Map<String, ActorRef> allocateBatchWith(ShardCoordinator$Internal$ShardHomeAllocated first) {
         ShardCoordinator$Internal$State table = state().updated(first);
         Map<ActorRef, IndexedSeq<String>> eligible = eligibleRegions(table);
@@ -205,7 +217,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
         return allocation.allocateShards(shards, eligible);
     }
 
-    /** The regions that may be given shards, with those that they have. */
+    /** Returns the regions that are neither shutting down nor terminating, with their shards. */
     private Map<ActorRef, IndexedSeq<String>> eligibleRegions(ShardCoordinator$Internal$State table) {
         Map<ActorRef, IndexedSeq<String>> regions = new HashMap<>(asJava(table.regions()));
         regions.keySet().removeAll(asJava(gracefulShutdownInProgress()));
@@ -213,7 +225,10 @@ final class CoordinatorActor extends DDataShardCoordinator {
         return regions;
     }
 
-    /** Pekko writes its table with the event applied, and again after each timeout. */
+    /**
+     * Adds the batch to the state only while it is sent. Pekko calls this to write its state with the event applied,
+     * and again after each timeout.
+     */
     @Override
     public void sendCoordinatorStateUpdate(ShardCoordinator$Internal$DomainEvent event) {
         ShardCoordinator$Internal$State written = state();
@@ -227,7 +242,10 @@ final class CoordinatorActor extends DDataShardCoordinator {
                 state_$eq(state().updated(new ShardCoordinator$Internal$ShardHomeAllocated(shard, region))));
     }
 
-    /** The write has succeeded. Each shard's owner actor is started, as its entities may have something due that nobody asks for. */
+    /**
+     * Commits and publishes the batch. It also starts the owner actors of the shards, because their entities may have
+     * due reminders or messages that no request would trigger.
+     */
     private void onBatchWritten(ShardCoordinator$Internal$ShardHomeAllocated first) {
         applyBatch();
         Map<String, ActorRef> homes = new HashMap<>(batch);
@@ -241,7 +259,10 @@ final class CoordinatorActor extends DDataShardCoordinator {
         });
     }
 
-    /** A region starts the shards that it hears to be its own. One that misses this asks when it needs to know. */
+    /**
+     * Sends the new homes to all regions, which then start their own shards. A region that misses the message requests
+     * a home when it needs it.
+     */
     private void broadcastHomes(Map<String, ActorRef> homes) {
         Map<ActorRef, List<String>> byRegion = new HashMap<>();
         homes.forEach((shard, region) ->
@@ -258,7 +279,10 @@ final class CoordinatorActor extends DDataShardCoordinator {
         notifyRebalanceWorkers(regionLost);
     }
 
-    /** A hand-off that has just begun takes the end of its shard's region for an acknowledgement, and would wait a minute to hear more of that. */
+    /**
+     * Repeatedly notifies the rebalance workers of a lost region. A worker that has just started treats the first
+     * notice as an acknowledgment, and would otherwise wait a minute for the shard to stop.
+     */
     private void notifyRebalanceWorkers(RegionLost regionLost) {
         if (regionLost.shards().stream().anyMatch(rebalanceInProgress()::contains)) {
             Object ended = new ShardCoordinator$RebalanceWorker$ShardRegionTerminated(regionLost.region());
@@ -267,7 +291,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
         }
     }
 
-    /** When nobody stays, nobody is served better by a slow pace. */
+    /** Drains a leaving region in groups. If no region remains, pacing has no benefit, so all shards stop at once. */
     @Override
     public void shutdownShards(ActorRef region, scala.collection.immutable.Set<String> shards) {
         if (eligibleRegions(state()).isEmpty()) {

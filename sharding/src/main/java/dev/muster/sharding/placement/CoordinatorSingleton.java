@@ -25,11 +25,11 @@ import org.apache.pekko.pattern.Patterns;
 import scala.jdk.javaapi.DurationConverters;
 
 /**
- * Puts a {@link CoordinatorActor} where regions look for their coordinator. Pekko has no setting for that, but its guardian makes no singleton for an
- * entity type that has one already.
+ * Installs a {@link CoordinatorActor} at the actor path where regions look for their coordinator. Pekko has no setting
+ * for this, but its sharding guardian does not create a singleton for an entity type that already has one.
  */
 public final class CoordinatorSingleton {
-    /** The releases whose coordinator ours is written for. */
+    /** The Pekko releases whose internals {@link CoordinatorActor} is written against. */
     private static final String SUPPORTED_PEKKO_VERSION_PREFIX = "1.7.";
 
     private static final int MAX_BACKOFF_FACTOR = 5;
@@ -38,8 +38,9 @@ public final class CoordinatorSingleton {
     private CoordinatorSingleton() {}
 
     /**
-     * Starts the singleton of an entity type, then its region, and returns that. Pekko's own coordinator serves with another release of Pekko, and where
-     * the application has given Pekko's sharding a role or another store.
+     * Starts the coordinator singleton of an entity type and then its region, and returns the region. Pekko's own
+     * coordinator is used instead on an unsupported Pekko release, or if the application has configured a sharding role
+     * or a different state store.
      */
     public static ActorRef startWithRegion(
             Supplier<ActorRef> startRegion,
@@ -67,7 +68,7 @@ public final class CoordinatorSingleton {
         try {
             return startRegion.get();
         } finally {
-            replicator.complete(guardian.getSingleChild("replicator")); // comes with the first region
+            replicator.complete(guardian.getSingleChild("replicator")); // Pekko creates it with the first region.
         }
     }
 
@@ -89,7 +90,9 @@ public final class CoordinatorSingleton {
                 settings.coordinatorSingletonOverrideRole() ? singleton.withRole(settings.role()) : singleton);
     }
 
-    /** Pekko starts it on first use; it can have children once it answers. */
+    /**
+     * Returns Pekko's sharding guardian, which starts lazily. It can accept children once it has replied to a message.
+     */
     private static ActorCell awaitGuardian(ActorSystem system) {
         try {
             Method accessor = ClusterSharding.class.getDeclaredMethod("guardian");

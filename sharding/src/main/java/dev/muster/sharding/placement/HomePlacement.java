@@ -10,22 +10,22 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Which node each shard belongs on: a pure function of the set of hosts and the number of shards, so every node that
- * knows the same hosts computes the same table, in whatever order it learnt of them.
+ * Assigns each shard a home host. The result is a pure function of the set of hosts and the number of shards, so all
+ * nodes that see the same hosts compute the same table, in whatever order they discovered them.
  *
- * <p>Each pair of shard and host has a score, a hash of both (highest random weight: Thaler and Ravishankar, "Using
- * Name-Based Mappings to Increase Hit Rates", 1998). No host takes more than {@code ceil(1.10 * its weighted mean)}
- * shards, the bound of Mirrokni, Thorup and Zadimoghaddam, "Consistent Hashing with Bounded Loads" (SODA 2018). That paper
- * places keys in an order of their own, first come first served; here pairs are served from the highest score down,
- * so a full host keeps the shards that suit it best and a change elsewhere displaces fewer of them.
+ * <p>Each pair of a shard and a host has a score, which is a hash of both (rendezvous hashing; Thaler and Ravishankar,
+ * "Using Name-Based Mappings to Increase Hit Rates", 1998). No host takes more than {@code ceil(1.10 * its weighted
+ * mean)} shards, the bound of Mirrokni, Thorup and Zadimoghaddam, "Consistent Hashing with Bounded Loads" (SODA 2018).
+ * That paper places keys first come, first served. Here the pairs are assigned in descending order of score, so a full
+ * host keeps its highest-scoring shards and a change elsewhere displaces fewer of them.
  *
- * <p>The same bound holds for zones: none takes more than {@code ceil(1.10 * its weighted share)}. Bounds of hosts and of
- * zones never contradict each other, as a zone's share is the sum of the shares of its hosts, and so its bound is at most
- * the sum of theirs: a shard that is left finds a zone with room, and there a host with room. That is why a zone of one
- * small host among large zones hosts little: a share is never stretched for the sake of equal zones.
+ * <p>The same bound applies to zones: no zone takes more than {@code ceil(1.10 * its weighted share)}. The host and
+ * zone bounds never conflict. A zone's share is the sum of its hosts' shares, so its bound is at most the sum of their
+ * bounds, and every remaining shard finds a zone with room and a host with room in it. Zones are not equalized: a zone
+ * with one small host gets few shards.
  *
- * <p>This is where shards <em>belong</em>; where they <em>are</em> is up to {@link ShardAllocation}, which moves none of them home
- * unless one has to move.
+ * <p>This class computes only the <em>preferred</em> host. {@link ShardAllocation} tracks the <em>actual</em> host, and
+ * never moves a shard just to bring it home.
  */
 @Pure
 public final class HomePlacement {
@@ -40,8 +40,8 @@ public final class HomePlacement {
     }
 
     /**
-     * Places {@code shards} shards, 1 or more, on {@code hosts}, of which there must be at least one and no two with
-     * the same address.
+     * Computes the home hosts of {@code shards} shards. There must be at least one shard and one host, and the hosts
+     * must have distinct addresses.
      */
     public static HomePlacement of(Collection<PlacementHost> hosts, int shards) {
         if (shards < 1) {
@@ -67,12 +67,12 @@ public final class HomePlacement {
         return new HomePlacement(sorted, owners);
     }
 
-    /** The address of the host that {@code shard} belongs on. */
+    /** Returns the address of the shard's home host. */
     public String ownerOf(ShardId shard) {
         return hosts.get(owners[requireValidShard(shard)]).address();
     }
 
-    /** The shards that belong on the host at {@code address}, ascending; none when there is no such host. */
+    /** Returns the shards whose home is {@code address}, or an empty set for an unknown address. */
     public SortedSet<ShardId> shardsOf(String address) {
         SortedSet<ShardId> shards = new TreeSet<>();
         for (int shard = 0; shard < owners.length; shard++) {
@@ -83,27 +83,23 @@ public final class HomePlacement {
         return shards;
     }
 
-    /** The hosts, sorted by address. */
+    /** Returns the hosts, sorted by address. */
     public List<PlacementHost> hosts() {
         return hosts;
     }
 
-    /** How many shards there are. */
     public int shardCount() {
         return owners.length;
     }
 
-    /**
-     * The most of {@code shards} shards that a host or a zone of {@code weight} takes when all hosts together weigh
-     * {@code totalWeight}.
-     */
+    /** Returns the maximum number of shards for a host or zone of the given weight, out of {@code shards} in total. */
     static int capacity(long weight, long totalWeight, int shards) {
         long percent = (long) LOAD_BOUND_PERCENT * weight * shards;
         long divisor = 100 * totalWeight;
         return Math.toIntExact((percent + divisor - 1) / divisor);
     }
 
-    /** The number of a shard, which must be one of these. */
+    /** Returns the shard's number after checking that it is in range. */
     int requireValidShard(ShardId shard) {
         if (shard.number() >= owners.length) {
             throw new IllegalArgumentException("shard must be below " + owners.length + ", was " + shard);
@@ -111,12 +107,15 @@ public final class HomePlacement {
         return shard.number();
     }
 
-    /** The place of a shard's home in {@link #hosts}. */
+    /** Returns the index of the shard's home host in {@link #hosts}. */
     int homeIndexOf(int shard) {
         return owners[shard];
     }
 
-    /** How well a host, by its place in {@link #hosts}, suits a shard; unsigned, higher is better. */
+    /**
+     * Returns the rendezvous score of a shard on the host at the given index. Scores are unsigned, and higher is
+     * better.
+     */
     long affinityScore(int host, int shard) {
         return score(
                 XxHash64.hash(hosts.get(host).address()), hosts.get(host).weight(), XxHash64.hash("shard-" + shard));
@@ -144,7 +143,7 @@ public final class HomePlacement {
                 .toArray();
     }
 
-    /** All pairs from the highest score down; equal scores by shard, then by host, so that the order is total. */
+    /** Breaks ties by shard and then by host, so that the order is total. */
     private static List<ScoredPair> pairsByDescendingScore(List<PlacementHost> hosts, int shards) {
         long[] shardHashes = new long[shards];
         for (int shard = 0; shard < shards; shard++) {
@@ -163,8 +162,8 @@ public final class HomePlacement {
     }
 
     /**
-     * A host of weight w draws w times and keeps its best, which wins as often as w hosts of weight 1 would. Integers
-     * only: floating point logarithms, the usual way to weigh, may differ in the last bit from one JVM to the next.
+     * A host of weight w draws w hashes and keeps the highest, so it wins as often as w hosts of weight 1. The usual
+     * weighting by a logarithm is avoided because floating-point results may differ in the last bit between JVMs.
      */
     private static long score(long hostHash, int weight, long shardHash) {
         long best = 0;

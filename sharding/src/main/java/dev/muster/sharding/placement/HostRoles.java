@@ -7,8 +7,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A member's weight and zone as roles, which its cluster gossips with it: {@code muster-weight-3},
- * {@code muster-zone-eu-1a}. No role stands for weight 1 and for no zone.
+ * Encodes a member's weight and zone as cluster roles, which Pekko gossips: {@code muster-weight-3},
+ * {@code muster-zone-eu-1a}. Without these roles, a member has weight 1 and no zone.
  */
 public final class HostRoles {
     private static final String WEIGHT_PREFIX = "muster-weight-";
@@ -16,7 +16,6 @@ public final class HostRoles {
 
     private HostRoles() {}
 
-    /** The roles that say the weight and the zone of {@code host}. */
     public static SortedSet<String> toRoles(PlacementHost host) {
         SortedSet<String> roles = new TreeSet<>();
         if (host.weight() != 1) {
@@ -29,9 +28,9 @@ public final class HostRoles {
     }
 
     /**
-     * The host at {@code address} whose member has {@code roles}; those that say nothing of weight and zone are ignored.
+     * Builds a host from a member's address and roles. Unrelated roles are ignored.
      *
-     * @throws IllegalArgumentException if there are two weights or two zones, or one that no {@link PlacementHost} has
+     * @throws IllegalArgumentException if the roles contain two weights, two zones or an invalid value
      */
     public static PlacementHost parse(String address, Collection<String> roles) {
         String weight = singleValue(WEIGHT_PREFIX, roles, "1");
@@ -42,7 +41,6 @@ public final class HostRoles {
         return new PlacementHost(address, Integer.parseInt(weight), singleValue(ZONE_PREFIX, roles, ""));
     }
 
-    /** Whether {@code role} says a weight or a zone. */
     public static boolean isWeightOrZoneRole(String role) {
         return role.startsWith(WEIGHT_PREFIX) || role.startsWith(ZONE_PREFIX);
     }

@@ -3,14 +3,14 @@ package dev.muster.sharding.placement;
 import java.util.Comparator;
 
 /**
- * A node that may host shards. It is named by its address without the uid, so that a restarted node gets its shards
- * back.
+ * A node that can host shards. It is identified by its address without the uid, so that a restarted node gets its
+ * shards back.
  *
  * @param address {@code host:port}
- * @param weight its share compared with other nodes, 1 to 100; a node of weight 2 hosts about twice as many shards as
- *     a node of weight 1
- * @param zone what it fails together with, such as a rack or a data center: 1 to 64 letters, digits, dots, dashes or
- *     underscores; empty for none. Hosts without a zone count as a zone of their own
+ * @param weight the relative capacity, from 1 to 100; a node of weight 2 hosts about twice as many shards as a node of
+ *     weight 1
+ * @param zone the failure zone, such as a rack or a data center: up to 64 letters, digits, dots, dashes or underscores,
+ *     or empty for none. All hosts without a zone form one zone
  */
 public record PlacementHost(String address, int weight, String zone) implements Comparable<PlacementHost> {
     private static final Comparator<PlacementHost> ORDER = Comparator.comparing(PlacementHost::address)
@@ -18,7 +18,6 @@ public record PlacementHost(String address, int weight, String zone) implements 
             .thenComparing(PlacementHost::zone);
     private static final int MAX_WEIGHT = 100;
 
-    /** Checks every value. */
     public PlacementHost {
         if (address.isBlank()) {
             throw new IllegalArgumentException("address must not be blank");
@@ -32,12 +31,11 @@ public record PlacementHost(String address, int weight, String zone) implements 
         }
     }
 
-    /** A host of weight 1 without a zone. */
+    /** Creates a host with weight 1 and no zone. */
     public static PlacementHost at(String address) {
         return new PlacementHost(address, 1, "");
     }
 
-    /** By address, then weight, then zone. */
     @Override
     public int compareTo(PlacementHost other) {
         return ORDER.compare(this, other);

@@ -3,33 +3,34 @@ package dev.muster.sharding.placement;
 import java.util.Comparator;
 
 /**
- * A member of the cluster as placement sees it.
+ * A cluster member with the attributes that matter for shard placement.
  *
  * @param host its address, weight and zone
- * @param eligibility whether it may be given shards
+ * @param eligibility whether shards may be allocated to it
  */
 public record PlacementMember(PlacementHost host, Eligibility eligibility) implements Comparable<PlacementMember> {
     private static final Comparator<PlacementMember> ORDER =
             Comparator.comparing(PlacementMember::host).thenComparing(PlacementMember::eligibility);
 
-    /** Whether a member may be given shards, and if not, why. */
+    /** Whether shards may be allocated to a member, and if not, why. */
     public enum Eligibility {
-        /** Up, reachable, of the release that came last: may be given shards. */
+        /** The member is up, reachable and on the latest release. */
         ELIGIBLE,
-        /** On its way in or out. */
         JOINING_OR_LEAVING,
-        /** Not reached by the failure detectors. */
+        /** The failure detectors cannot reach the member. */
         UNREACHABLE,
-        /** As settled, but of another release than the member that came last, so it is about to be restarted: is given what the others have no room for. */
+        /**
+         * The member is up and reachable, but runs a different release than the youngest member, so it is about to be
+         * restarted. It receives only the shards that the other members have no room for.
+         */
         OUTDATED
     }
 
-    /** {@code host:port}. */
+    /** Returns {@code host:port}. */
     public String address() {
         return host.address();
     }
 
-    /** By host, then standing. */
     @Override
     public int compareTo(PlacementMember other) {
         return ORDER.compare(this, other);

@@ -14,15 +14,15 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * What the coordinator does about placement when members come and go: over whom a shard without a host is placed, and which
- * shards leave their host. Both answers come from one {@link ShardAllocation}, so a shard that is moved stays where it arrives.
+ * The coordinator's rules for membership changes: which hosts are eligible for an unassigned shard, and which shards to
+ * rebalance. Both decisions come from the same {@link ShardAllocation}, so a moved shard stays on the host where it
+ * arrives.
  *
- * @param shards how many shards there are
- * @param maxConcurrentMoves how many shards may be on the move at the same time, 1 or more
+ * @param shards the total number of shards
+ * @param maxConcurrentMoves how many shards may be in transit at the same time; at least 1
  */
 @Pure
 public record PlacementPolicy(int shards, int maxConcurrentMoves) {
-    /** Checks that both are positive. */
     public PlacementPolicy {
         if (shards < 1) {
             throw new IllegalArgumentException("shards must be at least 1, was " + shards);
@@ -33,8 +33,8 @@ public record PlacementPolicy(int shards, int maxConcurrentMoves) {
     }
 
     /**
-     * The placement over those of the {@code registeredAddresses} addresses whose member may be given shards; empty when there is none.
-     * A member that has not registered yet is not counted: shards placed on it would have no host.
+     * Computes the placement over the eligible members whose region has registered, or returns empty if there are none.
+     * Unregistered members are left out because they could not start the shards placed on them.
      */
     public Optional<HomePlacement> computePlacement(
             Set<String> registeredAddresses, Collection<PlacementMember> peers) {
@@ -48,9 +48,9 @@ public record PlacementPolicy(int shards, int maxConcurrentMoves) {
     }
 
     /**
-     * Where shards are, beside where they belong.
+     * Combines the placement with the current location of the shards.
      *
-     * @param placement that of these addresses and peers, which whoever asks often keeps
+     * @param placement the placement for these addresses and members, which frequent callers cache
      * @param shardsByHost the shards on each registered address
      */
     public ShardAllocation currentAllocation(
@@ -65,9 +65,12 @@ public record PlacementPolicy(int shards, int maxConcurrentMoves) {
     }
 
     /**
-     * Whether to place all shards now, also those that nobody has asked for. A type that has needed the square root of them will need the rest, and each
-     * alone would cost a write to other nodes. Not on a single host, where a write costs little, nor while a member is still to come or to go: the
-     * shards would have to move again.
+     * Returns whether to allocate all shards now, including those that have not been requested. An entity type that
+     * uses the square root of its shard count is likely to need the rest, and allocating each one separately would cost
+     * a replicated write.
+     *
+     * <p>The result is false on a single host, where writes are cheap, and while a member is joining or leaving,
+     * because the shards would have to move again.
      *
      * @param shardsByHost the shards on each registered address
      */
@@ -81,13 +84,14 @@ public record PlacementPolicy(int shards, int maxConcurrentMoves) {
     }
 
     /**
-     * The shards that should leave their host now, lowest number first: the {@linkplain ShardAllocation#surplusShards() surplus}. None
-     * while any member comes, goes or is unreachable, because the next change would move them
-     * again, or while a host is not a member, because its shards are about to be given away.
+     * Returns the {@linkplain ShardAllocation#surplusShards() surplus shards} that should start moving now, in
+     * ascending order. The result is empty while any member is joining, leaving or unreachable, because the next
+     * membership change would move the shards again. It is also empty while a registered host is no longer a member,
+     * because its shards are about to be reallocated.
      *
-     * @param placement that of these addresses and peers, which whoever asks often keeps
+     * @param placement the placement for these addresses and members, which frequent callers cache
      * @param shardsByHost the shards on each registered address
-     * @param moving the shards that are on the move already
+     * @param moving the shards that are already in transit
      */
     public SortedSet<ShardId> shardsToMove(
             HomePlacement placement,

@@ -18,18 +18,20 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Where shards are, beside where they belong: which have to leave their host, and where one without a host goes. Shards are
- * sticky. One stays where it is as long as every host and every zone can have its share, which is its weighted mean, rounded
- * down or up; so the fullest host has the least that any table could give it. When shares are broken, no table that keeps
- * them moves fewer shards. Which ones move is decided by the {@link HomePlacement}: first those that go home, last those
- * that are at home.
+ * The current assignment of shards to hosts. It computes which shards must leave their host, and which host an
+ * unassigned shard goes to.
  *
- * <p>Shards that nobody hosts yet count: while there are enough of them to fill up those that are short, nothing moves. A
- * shard that was moved is not moved again before the hosts change, however many are on the move and in whatever order they
- * arrive.
+ * <p>Shards are sticky: a shard stays where it is as long as every host and every zone can meet its quota, which is its
+ * weighted mean rounded down or up. The fullest host therefore has as few shards as any assignment could give it. When
+ * a quota is violated, the smallest possible number of shards moves. The {@link HomePlacement} decides which: first the
+ * shards that would move to their home host, and last those that are already on it.
  *
- * <p>While hosts of two releases serve, each host and zone may have from nothing to a quarter more than its mean. So a shard moves once, when its
- * host is restarted, and then to one that has been, as long as that has room. Immutable.
+ * <p>Unassigned shards count toward the quotas, so nothing moves while there are enough of them to fill the hosts that
+ * are below quota. A moved shard is not moved again until the set of hosts changes, regardless of how many shards are
+ * in transit and in what order they arrive.
+ *
+ * <p>During a rolling upgrade the quotas are relaxed to anything from zero to 125% of the mean. A shard then moves only
+ * once, when its host restarts, and goes to an already upgraded host if one has room. Immutable.
  */
 @Pure
 public final class ShardAllocation {
@@ -37,10 +39,10 @@ public final class ShardAllocation {
 
     private final HomePlacement placement;
     private final ShardQuotas quotas;
-    /** The hosts that are about to be restarted. */
+    /** The indexes of the hosts that run an outdated release and are about to be restarted. */
     private final Set<Integer> outdatedHosts;
 
-    /** The host of each shard, or nowhere. */
+    /** The host index of each shard, or {@link #NO_HOST}. */
     private final int[] owners;
 
     private final SortedSet<ShardId> surplus = new TreeSet<>();
@@ -61,17 +63,17 @@ public final class ShardAllocation {
         return quotas;
     }
 
-    /** The shards as they are now, in a cluster of one release. */
+    /** Creates the allocation for a cluster in which all hosts run the same release. */
     public static ShardAllocation of(HomePlacement placement, Map<String, ? extends Collection<ShardId>> shardsByHost) {
         return of(placement, shardsByHost, Set.of());
     }
 
     /**
-     * The shards as they are now.
+     * Creates the allocation from the current location of the shards.
      *
-     * @param placement over the hosts that may be given shards
-     * @param shardsByHost the shards on each address; what is on an address that may not be given any counts as on no host
-     * @param outdatedHosts the addresses of hosts that are about to be restarted with another release
+     * @param placement the placement over the hosts that are eligible for shards
+     * @param shardsByHost the shards on each address; shards on an ineligible address count as unassigned
+     * @param outdatedHosts the addresses of the hosts that are about to be restarted with another release
      */
     public static ShardAllocation of(
             HomePlacement placement,
@@ -94,22 +96,26 @@ public final class ShardAllocation {
         return new ShardAllocation(placement, owners, outdatedIndexes);
     }
 
-    /** The shards that have to leave their host. */
+    /** Returns the shards that must leave their host to restore the quotas. */
     public SortedSet<ShardId> surplusShards() {
         return Collections.unmodifiableSortedSet(surplus);
     }
 
     /**
-     * The address of the host that a shard that is on none goes to: home, if there is room; else, of the hosts with
-     * room, the one that suits it best. The room grows with the number of shards that are hosted, up to the shares, so that
-     * hosts that come one after the other, as in a rolling restart, do not fill up one after the other. A host that is about
-     * to be restarted gets a shard only when no other has room.
+     * Returns the address of the host for an unassigned shard: its home host if that has room, and otherwise the
+     * highest-scoring host with room.
+     *
+     * <p>The load bound grows with the number of assigned shards, up to the quota. This prevents hosts that join one
+     * after another, as in a rolling restart, from filling up one after another. An outdated host is chosen only if no
+     * other host has room.
      */
     public String hostFor(ShardId shard) {
         return placement.hosts().get(chooseHost(shard, quotas)).address();
     }
 
-    /** As {@link #hostFor} for each of several shards, where each takes its room before the next is placed. */
+    /**
+     * Applies {@link #hostFor} to several shards, counting each toward the load of its host before placing the next.
+     */
     public SortedMap<ShardId, String> hostsFor(SortedSet<ShardId> shards) {
         ShardQuotas runningQuotas = computeQuotas(placement, owners, outdatedHosts);
         SortedMap<ShardId, String> hosts = new TreeMap<>();
@@ -156,8 +162,8 @@ public final class ShardAllocation {
     }
 
     /**
-     * Takes from their hosts the least number of shards after which all shares can be kept: from hosts above their share, from
-     * zones above theirs, and while those that are short lack more than there is.
+     * Unassigns the fewest shards needed to make all quotas satisfiable: first from hosts above their quota, then from
+     * zones above theirs, and finally as long as the total deficit exceeds the number of unassigned shards.
      */
     private void collectSurplus() {
         List<IntPredicate> evictionRules = List.of(
@@ -172,7 +178,10 @@ public final class ShardAllocation {
         }
     }
 
-    /** As a rule none does, and then nothing needs to be put in order: the coordinator waits for this at each shard. */
+    /**
+     * A cheap check that usually avoids sorting the shards. The coordinator waits for this computation for every shard
+     * it places.
+     */
     private boolean matchesAnyHost(IntPredicate mustEvict) {
         return IntStream.range(0, placement.hosts().size()).anyMatch(mustEvict);
     }
@@ -188,7 +197,7 @@ public final class ShardAllocation {
         }
     }
 
-    /** The shards that are on a host, the first to go first. */
+    /** Returns the assigned shards in the order in which they should be moved. */
     private List<Integer> evictionOrder() {
         int[] ranks = new int[owners.length];
         long[] scores = new long[owners.length];

@@ -1,19 +1,19 @@
 package dev.muster.sharding.placement;
 
 /**
- * The number of a shard, from 0 up. A wire contract: changing {@link #of} moves every entity of a running cluster.
+ * The zero-based number of a shard. {@link #of} is part of the wire contract: changing it would remap every entity of a
+ * running cluster.
  *
- * @param number 0 or more, below the cluster's number of shards
+ * @param number at least 0 and less than the cluster's shard count
  */
 public record ShardId(int number) implements Comparable<ShardId> {
-    /** Checks the number. */
     public ShardId {
         if (number < 0) {
             throw new IllegalArgumentException("number must not be negative, was " + number);
         }
     }
 
-    /** The shard of an entity: the unsigned remainder of {@link XxHash64} of its id in UTF-8 by {@code shards}. */
+    /** Returns the shard of an entity: the unsigned {@link XxHash64} of its UTF-8 id, modulo {@code shards}. */
     public static ShardId of(String entityId, int shards) {
         if (shards < 1) {
             throw new IllegalArgumentException("shards must be at least 1, was " + shards);
@@ -22,21 +22,20 @@ public record ShardId(int number) implements Comparable<ShardId> {
     }
 
     /**
-     * Reads what {@link #toString} wrote.
+     * Parses the output of {@link #toString}.
      *
-     * @throws IllegalArgumentException when {@code text} is not a decimal number from 0 up
+     * @throws IllegalArgumentException if {@code text} is not a non-negative decimal number
      */
     public static ShardId parse(String text) {
         return new ShardId(Integer.parseInt(text));
     }
 
-    /** By number. */
     @Override
     public int compareTo(ShardId other) {
         return Integer.compare(number, other.number);
     }
 
-    /** The number in decimal: the shard's name in Pekko. */
+    /** Returns the number in decimal, which is the shard's name in Pekko. */
     @Override
     public String toString() {
         return Integer.toString(number);

@@ -4,11 +4,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * How many shards each host and each zone has, beside its share: its weighted mean, rounded down at least and rounded up at
- * most; or, where shares are loose, from nothing to a quarter more. Hosts and zones by their numbers. Not thread safe: lives for one calculation.
+ * Tracks the number of shards on each host and in each zone against its quota. An exact quota is the weighted mean,
+ * rounded down for the minimum and up for the maximum. A relaxed quota ranges from zero to 125% of the mean. Hosts and
+ * zones are identified by index. Not thread safe; an instance is used for one calculation.
  *
- * <p>All shares can be kept at the same time. The means themselves keep them, and where means that are sums of each other can
- * be split, they can be rounded (a flow with integral bounds has an integral solution).
+ * <p>All quotas can be met at the same time: the fractional means meet them, and a flow problem with integral bounds
+ * that has a fractional solution also has an integral one.
  */
 final class ShardQuotas {
     private static final int RELAXED_MAX_PERCENT = 125;
@@ -21,7 +22,7 @@ final class ShardQuotas {
     private final long totalWeight;
     private final int[] loads;
     private final int[] zoneLoads;
-    /** What the hosts of each zone lack to their least shares. */
+    /** For each zone, the number of shards that its hosts need to reach their minimum quotas. */
     private final int[] zoneHostDeficits;
 
     private int assignedCount;
@@ -67,49 +68,47 @@ final class ShardQuotas {
         }
     }
 
-    /** Whether a host has less than its least share. */
     boolean isBelowMin(int host) {
         return loads[host] < minQuota(weights[host]);
     }
 
-    /** Whether a host has more than its greatest share. */
+    /** Returns whether the host has more shards than its maximum quota. */
     boolean isAboveMax(int host) {
         return loads[host] > maxQuota(weights[host]);
     }
 
-    /** Whether a host can give a shard away and keep its least share. */
+    /** Returns whether the host can lose a shard and still meet its minimum quota. */
     boolean isAboveMin(int host) {
         return loads[host] > minQuota(weights[host]);
     }
 
-    /** Whether the host's zone will have more than its greatest share once none of its hosts is short. */
+    /** Returns whether the host's zone will exceed its maximum quota once all its hosts have reached their minimum. */
     boolean isZoneAboveMax(int host) {
         return projectedZoneLoad(zones.zoneOf(host)) > maxQuota(zoneWeight(host));
     }
 
-    /** Whether the host's zone can give a shard away and keep its least share. */
+    /** Returns whether the host's zone can lose a shard and still meet its minimum quota. */
     boolean isZoneAboveMin(int host) {
         return projectedZoneLoad(zones.zoneOf(host)) > minQuota(zoneWeight(host));
     }
 
-    /** Whether a shard more leaves the host and its zone within their shares. */
+    /** Returns whether one more shard keeps the host and its zone within their maximum quotas. */
     boolean hasRoom(int host) {
         return loads[host] < maxQuota(weights[host])
                 && (isBelowMin(host) || projectedZoneLoad(zones.zoneOf(host)) < maxQuota(zoneWeight(host)));
     }
 
-    /** Whether a shard must come to this host, or to one of its zone: those that are short take what there is. */
+    /** Returns whether the host has room, and either the host or its zone is below its minimum quota. */
     boolean needsShard(int host) {
         return hasRoom(host)
                 && (isBelowMin(host) || projectedZoneLoad(zones.zoneOf(host)) < minQuota(zoneWeight(host)));
     }
 
-    /** How many shards are on no host. */
     int unassignedCount() {
         return shards - assignedCount;
     }
 
-    /** How many shards those that are short lack. */
+    /** Returns the number of shards needed to bring every host and zone up to its minimum quota. */
     int totalDeficit() {
         int deficit = 0;
         for (int zone = 0; zone < zoneLoads.length; zone++) {
@@ -118,13 +117,16 @@ final class ShardQuotas {
         return deficit;
     }
 
-    /** The bound of Mirrokni et al. over the shards that are on a host, with one more; also where shares are loose, not above the mean. */
+    /**
+     * Returns whether one more shard keeps the host within the bound of Mirrokni et al., computed over the shards
+     * assigned so far, and within its mean rounded up, even if quotas are relaxed.
+     */
     boolean isWithinLoadBound(int host) {
         return loads[host] < HomePlacement.capacity(weights[host], totalWeight, assignedCount + 1)
                 && loads[host] < maxQuota(weights[host], 100);
     }
 
-    /** Compares the loads of two hosts, each beside its weight. */
+    /** Compares the number of shards per unit of weight of two hosts. */
     int compareWeightedLoads(int host, int other) {
         return Long.compare(loads[host] * weights[other], loads[other] * weights[host]);
     }

@@ -12,9 +12,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Which entity types a member hosts, as roles, which its cluster gossips with it: {@code muster:hosts:Cart}, or {@code muster:remembers:Cart} for a
- * type with {@link Remember#ENTITIES}, which its coordinator has to know. A member that hosts none has a role without a name. One without any such
- * role is of a release that did not say it yet, and hosts the types of all others.
+ * Encodes the entity types that a member hosts as cluster roles, which Pekko gossips: {@code muster:hosts:Cart}, or
+ * {@code muster:remembers:Cart} for a type with {@link Remember#ENTITIES}, a setting that the type's coordinator needs.
+ *
+ * <p>A member that hosts no types has the role with an empty type name. A member with none of these roles runs a
+ * release that predates them, and is assumed to host every type.
  */
 public final class TypeRoles {
     private static final String HOSTS_PREFIX = ReleaseRoles.HOSTS_PREFIX;
@@ -22,7 +24,7 @@ public final class TypeRoles {
 
     private TypeRoles() {}
 
-    /** The roles of a member that hosts {@code types}: they belong into {@code pekko.cluster.roles}. */
+    /** Returns the roles to add to {@code pekko.cluster.roles} on a member that hosts {@code types}. */
     public static SortedSet<String> toRoles(Collection<EntityType<?>> types) {
         SortedSet<String> roles = new TreeSet<>();
         for (EntityType<?> type : types) {
@@ -35,7 +37,7 @@ public final class TypeRoles {
         return Collections.unmodifiableSortedSet(roles);
     }
 
-    /** The entity types that a member with {@code roles} says it hosts, by name. */
+    /** Returns the names of the entity types that the roles advertise, each with its {@link Remember} setting. */
     public static SortedMap<String, Remember> parse(Collection<String> roles) {
         SortedMap<String, Remember> types = new TreeMap<>();
         for (String role : roles) {
@@ -48,7 +50,6 @@ public final class TypeRoles {
         return Collections.unmodifiableSortedMap(types);
     }
 
-    /** Whether a member with {@code roles} hosts a type. */
     public static boolean hostsType(Collection<String> roles, String typeName) {
         return roles.contains(HOSTS_PREFIX + typeName)
                 || roles.contains(REMEMBERS_PREFIX + typeName)

@@ -6,8 +6,8 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * XXH64 with seed 0, as in the xxHash specification (Collet, version 0.1.1, "XXH64 algorithm description"). Part of the
- * wire contract: every node of a cluster must compute the same shard for an entity, in this release and in the next.
+ * Implements XXH64 with seed 0, following the xxHash specification (Collet, version 0.1.1, "XXH64 algorithm
+ * description"). It is part of the wire contract: all nodes must compute the same shard for an entity, across releases.
  */
 public final class XxHash64 {
     private static final long PRIME_1 = 0x9E3779B185EBCA87L;
@@ -25,19 +25,18 @@ public final class XxHash64 {
 
     private XxHash64() {}
 
-    /** The hash of {@code text} in UTF-8. */
+    /** Hashes the UTF-8 encoding of {@code text}. */
     public static long hash(String text) {
         return hash(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The hash of {@code input}. */
     public static long hash(byte[] input) {
         int stripesEnd = input.length - input.length % STRIPE_BYTES;
         long start = stripesEnd > 0 ? hashStripes(input, stripesEnd) : PRIME_5;
         return avalanche(hashTail(start + input.length, input, stripesEnd));
     }
 
-    /** Spreads every bit of {@code hash} over all the others. */
+    /** The final mixing step of XXH64, which makes every input bit affect every output bit. */
     static long avalanche(long hash) {
         long mixed = (hash ^ (hash >>> 33)) * PRIME_2;
         mixed = (mixed ^ (mixed >>> 29)) * PRIME_3;

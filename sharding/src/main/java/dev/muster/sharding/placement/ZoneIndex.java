@@ -3,14 +3,14 @@ package dev.muster.sharding.placement;
 import java.util.List;
 
 /**
- * Which hosts are in one zone; hosts and zones by their numbers.
+ * Groups hosts into zones. Hosts and zones are identified by index.
  *
- * @param zoneByHost the zone of each host
- * @param weights what the hosts of each zone weigh together
+ * @param zoneByHost the zone index of each host
+ * @param weights the total weight of the hosts in each zone
  */
-@SuppressWarnings("ArrayRecordComponent") // lives for one calculation, is not compared
+@SuppressWarnings("ArrayRecordComponent") // instances are short-lived and never compared
 record ZoneIndex(int[] zoneByHost, long[] weights) {
-    /** The zones of {@code hosts}, numbered in the order of their names. */
+    /** Numbers the zones of {@code hosts} in the order of their names. */
     static ZoneIndex of(List<PlacementHost> hosts) {
         List<String> names =
                 hosts.stream().map(PlacementHost::zone).distinct().sorted().toList();

@@ -2,14 +2,16 @@ package dev.muster.sharding.release;
 
 import java.util.concurrent.CompletionStage;
 
-/** Where the contract is kept. Thread safe. */
+/** Reads and replaces the release contract with optimistic concurrency control. Thread safe. */
 interface ContractStore {
-    /** A contract as it was read. */
+    /** A contract and the revision at which it was read. */
     record StoredContract(long revision, ReleaseContract contract) {}
 
-    /** Reads it; from then on only whoever has read it last can replace it. */
+    /** Reads the contract and takes its write fence, so that only the most recent reader can replace it. */
     CompletionStage<StoredContract> read();
 
-    /** Replaces what was read; fails if somebody else has read or replaced it meanwhile. */
+    /**
+     * Replaces the contract. The result fails if another node has read or replaced it since {@code previous} was read.
+     */
     CompletionStage<?> replace(StoredContract previous, ReleaseContract next);
 }

@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.ActorSystem;
 
-/** Keeps the contract where entities keep their states, under a name that none of them can have. Thread safe. */
+/**
+ * Keeps the release contract in the durable state store, under a persistence id that no entity can have. Thread safe.
+ */
 final class DurableContractStore implements ContractStore {
     private static final String PERSISTENCE_ID = "muster contract|";
     private static final String WIRE_NAME = "contract";

@@ -8,23 +8,24 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How large a message a member takes, as a role, which its cluster gossips with it. Members of former releases have none: they take only what fits a
- * frame, and know no messages that come in pieces.
+ * The cluster roles with which a member advertises its message size limit and the messaging features that it supports.
+ * Members on older versions of Muster advertise no limit. They accept only messages that fit in one frame, and cannot
+ * receive chunked ones.
  */
 public final class MessageRoles {
     private static final String LIMIT_PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "takes:";
     private static final Pattern LIMIT_PATTERN = Pattern.compile(LIMIT_PREFIX + "([0-9]{1,9})");
 
-    /** The role of a member that knows messages which entities store before they send them, and reminders. */
+    /** The role of a member that supports outbox messages and reminders. */
     public static final String STORED_MESSAGES = MembershipView.INTERNAL_ROLE_PREFIX + "stored-messages";
 
-    /** The role of a member that reads such messages and reminders with a trace context, too. */
+    /** The role of a member that can also read outbox messages and reminders that carry a trace context. */
     public static final String STORED_TRACES = MembershipView.INTERNAL_ROLE_PREFIX + "stored-traces";
 
     private MessageRoles() {}
 
     /**
-     * The role of a member with a configuration.
+     * Returns the role that advertises the configured message size limit.
      *
      * @throws IllegalArgumentException if {@code muster.largest-message} is out of range
      */
@@ -32,7 +33,7 @@ public final class MessageRoles {
         return LIMIT_PREFIX + MessageLimit.fromConfig(config).bytes();
     }
 
-    /** How many bytes a message to a member with these roles may have; 0 if it does not say it. */
+    /** Returns the message size limit that a member with these roles advertises, or 0 if it advertises none. */
     public static int maxMessageBytes(Collection<String> roles) {
         return roles.stream()
                 .filter(role -> role.startsWith(LIMIT_PREFIX))

@@ -11,15 +11,16 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.Stream;
 
-/** Whether two releases can serve in one cluster. */
+/** Finds conflicts that prevent two releases from running in one cluster. */
 @Pure
 public final class ProtocolConflicts {
     private ProtocolConflicts() {}
 
     /**
-     * The requests and replies that both know by one name, and cannot read of each other, a sentence each. What only one of them knows is none.
+     * Returns one message for each request or reply that both releases define under the same name in incompatible ways.
+     * A request that only one release has is not a conflict.
      *
-     * @param localLines the lines of this node's protocol
+     * @param localLines the protocol lines of this node
      */
     public static List<String> findBetween(Collection<String> localLines, Collection<String> remoteLines) {
         SortedMap<String, EntitySchema> localSchemas = EntitySchema.parse(localLines);

@@ -21,7 +21,10 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
 import org.slf4j.Logger;
 
-/** Watches of which releases the members are, and settles the contract when {@link RolloutTracker} says so. */
+/**
+ * Tracks which releases the members run, and settles the release contract when {@link RolloutTracker} reports that the
+ * rollout is over.
+ */
 final class ReleaseActor extends AbstractActorWithTimers {
     private static final Logger LOG = OneLineLogger.of(ReleaseActor.class);
     private static final Duration TICK_INTERVAL = Duration.ofSeconds(1);
@@ -30,7 +33,10 @@ final class ReleaseActor extends AbstractActorWithTimers {
     private final NodeLease lease = NodeLease.of(Adapter.toTyped(getContext().getSystem()));
     private final RolloutTracker tracker = new RolloutTracker();
 
-    /** The protocol hash of each member of another release. It follows the events, because the cluster's state may lag behind them. */
+    /**
+     * The protocol hash of each member that runs another release. It is built from member events, because the cluster
+     * state may lag behind them.
+     */
     private final Map<UniqueAddress, String> otherReleaseHashes = new HashMap<>();
 
     private final ReleaseManager releaseManager;
@@ -46,10 +52,8 @@ final class ReleaseActor extends AbstractActorWithTimers {
         INSTANCE
     }
 
-    /** What came of an attempt to settle. */
     private record SettleResult(boolean isSuccess) {}
 
-    /** The contract was read again, or could not be. */
     private record ReloadResult(boolean isSuccess) {}
 
     private ReleaseActor(ReleaseManager releaseManager, String protocolHash, boolean keepRollback) {
@@ -58,7 +62,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
         this.keepRollback = keepRollback;
     }
 
-    /** Settles nothing while {@code keepRollback}. */
+    /** Returns the props of the actor. If {@code keepRollback} is set, it never settles the contract. */
     static Props props(ReleaseManager releaseManager, String protocolHash, boolean keepRollback) {
         return Props.create(ReleaseActor.class, () -> new ReleaseActor(releaseManager, protocolHash, keepRollback));
     }
@@ -114,7 +118,10 @@ final class ReleaseActor extends AbstractActorWithTimers {
         }
     }
 
-    /** Reads the contract once for each new member of an unknown release. Older versions of Muster never add their protocol. */
+    /**
+     * Passes the members' protocol hashes to the release manager, and reloads the contract if one is unknown. It
+     * reloads only once for each new member, because older versions of Muster never add their protocol to the contract.
+     */
     private void updateMemberReleases() {
         boolean areKnown = releaseManager.setMemberHashes(Set.copyOf(otherReleaseHashes.values()));
         needsReload &= !areKnown;
@@ -164,7 +171,10 @@ final class ReleaseActor extends AbstractActorWithTimers {
         }
     }
 
-    /** Whether all members are of this release. To one that leaves, or that has been removed without knowing it, it looks so too. */
+    /**
+     * Returns whether all members run this release. This node must be up and hold its lease, because a node that is
+     * leaving, or that was removed without noticing, can see a cluster without the other release too.
+     */
     private boolean isSoleReleaseInCluster() {
         CurrentClusterState state = cluster.state();
         for (Member member : state.getMembers()) {

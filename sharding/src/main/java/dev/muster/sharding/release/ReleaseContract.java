@@ -23,16 +23,21 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * In which forms entities are stored, as the store itself says: whatever is written must be readable by the release that it names. Immutable.
+ * The record, kept in the store, of the schemas in which entities are stored. The release that the contract describes
+ * must be able to read everything that is written. Immutable.
  *
- * <p>A node reads it before it joins. A release that would lose something is refused. One that differs writes only what the contract can read, until
- * all members are of that release; then the contract is {@linkplain #settleTo settled} anew.
+ * <p>A node reads the contract before it joins, and a release that would lose stored data is rejected. A release with
+ * different schemas writes only what the contract's release can read, until all members run the new release. The
+ * contract is then <em>{@linkplain #settleTo settled}</em>, which means that the new release becomes the contract's
+ * release.
  *
- * @param types by the name of the entity type
- * @param steps by the name of the workflow; only for a warning, so a release that does not know them may drop them
- * @param absentTypes the types that the contract's release does not host: those that a newer release is introducing, and those that were dropped
- * @param joinedReleases the protocols of the other releases that have joined since the contract was settled, by protocol hash. Members check the
- *     requests that they store against these. An older version of Muster drops this and {@code absentTypes} when it rewrites the contract
+ * @param types the schemas, by entity type name
+ * @param steps the step names, by workflow name; used only for a warning, so an older version of Muster may drop them
+ * @param absentTypes the types that the contract's release does not host, because a newer release is introducing them
+ *     or because they were dropped
+ * @param joinedReleases the protocol lines of the other releases that have joined since the contract was settled, by
+ *     protocol hash. Members check the requests that they store against these. An older version of Muster drops this
+ *     and {@code absentTypes} when it rewrites the contract
  */
 @Pure
 public record ReleaseContract(
@@ -40,10 +45,10 @@ public record ReleaseContract(
         SortedMap<String, WorkflowStepHistory> steps,
         SortedSet<String> absentTypes,
         SortedMap<String, List<String>> joinedReleases) {
-    /** Of a store that says nothing yet. */
+    /** The contract of a store that has none yet. */
     public static final ReleaseContract EMPTY = new ReleaseContract(Collections.emptySortedMap());
 
-    /** A type that shares so much of its lines with a missing one has probably been renamed. */
+    /** A new type that shares this fraction of its protocol lines with a missing type has probably been renamed. */
     private static final double RENAME_SIMILARITY_THRESHOLD = 0.5;
 
     public ReleaseContract {
@@ -53,17 +58,18 @@ public record ReleaseContract(
         joinedReleases = Collections.unmodifiableSortedMap(new TreeMap<>(joinedReleases));
     }
 
-    /** One that knows no steps. */
+    /** Creates a contract without steps, absent types or joined releases. */
     public ReleaseContract(SortedMap<String, TypeContract> types) {
         this(types, Collections.emptySortedMap(), Collections.emptySortedSet(), Collections.emptySortedMap());
     }
 
     /**
-     * For one entity type.
+     * The part of the contract for one entity type.
      *
-     * @param currentLines the protocol that must be able to read what is written
-     * @param legacyLines what releases before it have stored in another form, which may still be there
-     * @param hasOtherRelease whether another release serves, or has served since
+     * @param currentLines the protocol lines of the schema that must be able to read new writes
+     * @param legacyLines for each earlier schema, the lines that describe its stored data, which may still be in the
+     *     store
+     * @param hasOtherRelease whether a release with a different schema has joined since the contract was settled
      */
     public record TypeContract(List<String> currentLines, List<List<String>> legacyLines, boolean hasOtherRelease) {
         public TypeContract {
@@ -75,7 +81,7 @@ public record ReleaseContract(
             return new TypeContract(currentLines, legacyLines, true);
         }
 
-        /** What replaces this once all members have these lines. */
+        /** Returns the entry that replaces this one once all members have the given protocol lines. */
         TypeContract settleTo(List<String> lines) {
             if (currentLines.equals(lines)) {
                 return new TypeContract(currentLines, legacyLines, false);
@@ -95,7 +101,10 @@ public record ReleaseContract(
         }
     }
 
-    /** Why entities of these types must not be served from this store, a sentence each; none if nothing would be lost. */
+    /**
+     * Returns one message for each kind of stored data that a release with these protocols would lose; empty if it can
+     * read everything.
+     */
     public List<String> findDataLosses(Collection<TypeProtocol> protocols) {
         List<String> losses = new ArrayList<>();
         for (TypeProtocol protocol : protocols) {
@@ -116,7 +125,10 @@ public record ReleaseContract(
         return losses;
     }
 
-    /** Which steps stored workflows of these types may be at, or have to undo, though they are gone; a sentence for each type. */
+    /**
+     * Returns a warning for each workflow type that lacks a step that stored workflows may be at or may have to
+     * compensate.
+     */
     List<String> findMissingSteps(Collection<TypeProtocol> protocols) {
         List<String> problems = new ArrayList<>();
         for (TypeProtocol protocol : protocols) {
@@ -143,7 +155,7 @@ public record ReleaseContract(
                                 .toList();
     }
 
-    /** An unknown type that looks like one that is gone. */
+    /** Returns a message if a type that is new to the contract resembles a stored type that this release lacks. */
     private Optional<String> findProbableRename(TypeProtocol protocol, Collection<TypeProtocol> all) {
         if (protocol.hasExplicitName() || !protocol.schema().isPersistent()) {
             return Optional.empty();
@@ -173,7 +185,10 @@ public record ReleaseContract(
                 lines.stream().map(line -> line.substring(typeName.length())).toList());
     }
 
-    /** The same once these types are served, by members that may not be the only ones. */
+    /**
+     * Returns the contract after a node with these types has joined. New types are added, and types with a different
+     * schema are flagged but keep their current schema.
+     */
     public ReleaseContract withJoinedTypes(Collection<TypeProtocol> protocols) {
         SortedMap<String, WorkflowStepHistory> nextSteps = new TreeMap<>(steps);
         SortedMap<String, TypeContract> next = new TreeMap<>(types);
@@ -196,7 +211,7 @@ public record ReleaseContract(
         return new ReleaseContract(next, nextSteps, nextAbsent, joinedReleases);
     }
 
-    /** Adds the protocol of a joining release, unless it is the contract's own. */
+    /** Adds the protocol lines of a joining release, unless it is the contract's own release. */
     ReleaseContract withJoinedRelease(String protocolHash, Collection<TypeProtocol> protocols) {
         if (isSettledFor(protocols)) {
             return this;
@@ -206,16 +221,16 @@ public record ReleaseContract(
         return new ReleaseContract(types, steps, absentTypes, next);
     }
 
-    /** Whether these are exactly the stored types of the contract's release, in the same forms. */
+    /** Returns whether these protocols have exactly the persistent types and schemas of the contract's release. */
     boolean isSettledFor(Collection<TypeProtocol> protocols) {
         return linesOf(hostedSchemas()).equals(linesOf(schemasOf(protocols)));
     }
 
     /**
-     * The releases that have to read the requests that a node with these types stores: the contract's own, which may come back, and those of the
-     * current members.
+     * Returns the releases that must be able to read the requests that a node with these protocols stores. These are
+     * the contract's release, which may be rolled back to, and the releases of the current members.
      *
-     * @param memberHashes the protocol hashes of the members that differ from this node
+     * @param memberHashes the protocol hashes of the members that run another release
      */
     List<OtherRelease> otherReleases(Collection<TypeProtocol> protocols, Collection<String> memberHashes) {
         SortedMap<String, EntitySchema> own = schemasOf(protocols);
@@ -232,8 +247,9 @@ public record ReleaseContract(
     }
 
     /**
-     * The protocols in which pending requests to a type may have been stored. Every release stores only what the contract's release can read, but
-     * that says nothing about an absent type, so for such a type each release that has joined counts.
+     * Returns the schemas in which pending requests to a type may have been stored. Every release stores only what the
+     * contract's release can read. That rule does not restrict an absent type, so for such a type the schemas of all
+     * joined releases are included.
      */
     public List<EntitySchema> requestWriterSchemas(String typeName) {
         List<EntitySchema> writers =
@@ -247,7 +263,7 @@ public record ReleaseContract(
         return writers;
     }
 
-    /** The stored types of the contract's release. */
+    /** Returns the schemas of the persistent types that the contract's release hosts. */
     private SortedMap<String, EntitySchema> hostedSchemas() {
         return EntitySchema.parse(types.entrySet().stream()
                 .filter(type -> !absentTypes.contains(type.getKey()))
@@ -267,7 +283,7 @@ public record ReleaseContract(
                 .toList();
     }
 
-    /** The same once all members serve these types in the same form. */
+    /** Returns the contract for the time when all members run the release with these protocols. */
     public ReleaseContract settleTo(Collection<TypeProtocol> protocols) {
         SortedMap<String, TypeContract> next = new TreeMap<>(types);
         for (TypeProtocol protocol : persistentOnly(protocols)) {
@@ -289,7 +305,10 @@ public record ReleaseContract(
                 .toList();
     }
 
-    /** What must be able to read what entities of a type write; none if the contract does not know the type. */
+    /**
+     * Returns the schema that must be able to read what entities of a type write; empty if the type is not in the
+     * contract.
+     */
     public Optional<EntitySchema> readerSchema(String typeName) {
         return Optional.ofNullable(types.get(typeName))
                 .flatMap(typeContract -> Optional.ofNullable(
@@ -297,8 +316,16 @@ public record ReleaseContract(
     }
 
     /**
-     * As lines of text: what is present begins with {@code =}, what the n-th former release has stored with n and a blank, steps with {@code >},
-     * an absent type with {@code -}, and the protocol of a joined release with {@code +} and its hash.
+     * Returns the stored form of the contract. Each line starts with a marker and a space:
+     *
+     * <ul>
+     *   <li>{@code =} for a protocol line of the current schema
+     *   <li>a number n for a line of the n-th legacy schema
+     *   <li>{@code ?} for a type that a release with a different schema has joined
+     *   <li>{@code >} for the steps of a workflow
+     *   <li>{@code -} for an absent type
+     *   <li>{@code +} and a protocol hash for a line of a joined release
+     * </ul>
      */
     public List<String> toText() {
         List<String> text = new ArrayList<>();
@@ -319,7 +346,10 @@ public record ReleaseContract(
         return text;
     }
 
-    /** Reads what {@link #toText} makes; passes over what a later release may have added. */
+    /**
+     * Parses the output of {@link #toText}. Lines with an unknown marker, which a later version of Muster may add, are
+     * ignored.
+     */
     public static ReleaseContract parse(List<String> text) {
         SortedMap<String, List<String>> currentLines = new TreeMap<>();
         SortedMap<String, SortedMap<Integer, List<String>>> legacyLines = new TreeMap<>();

@@ -24,7 +24,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.slf4j.Logger;
 
 /**
- * Keeps the entity types of this node in line with the store's contract: reads it before the node serves, and settles it anew once all members are of
+ * Keeps the entity types of this node consistent with the release contract in the store. It checks the contract before
+ * the node serves requests, configures each type's {@link RolloutGuard} from it, and settles it once all members run
  * this release. Thread safe.
  */
 public final class ReleaseManager {
@@ -37,18 +38,21 @@ public final class ReleaseManager {
     private final Function<String, RolloutGuard> rollouts;
     private final ContractStore store;
     private final Executor retryExecutor;
-    /** As it was read or written last. */
+    /** The contract that this node last joined or settled. */
     private volatile ReleaseContract appliedContract = ReleaseContract.EMPTY;
 
     private volatile boolean differsFromContract;
 
-    /** The protocol hashes of the members of other releases. Guarded by this. */
+    /** The protocol hashes of the members that run other releases. Guarded by {@code this}. */
     private Set<String> memberHashes = Set.of();
 
-    /** The contract from which the protocols of those members are taken; it may be newer than {@link #appliedContract}. Guarded by this. */
+    /**
+     * The contract that supplies the protocols of those members. It may be newer than {@link #appliedContract}. Guarded
+     * by {@code this}.
+     */
     private ReleaseContract latestContract = ReleaseContract.EMPTY;
 
-    /** This node's release cannot serve what is stored. */
+    /** Thrown when this release cannot read data that is in the store. */
     public static final class UnreadableStoreException extends IllegalStateException {
         private static final long serialVersionUID = 1L;
 
@@ -58,7 +62,7 @@ public final class ReleaseManager {
         }
     }
 
-    /** For the entity types that this actor system hosts by now. */
+    /** Creates a manager for the entity types that are registered in the actor system. */
     public ReleaseManager(ActorSystem system, String protocolHash) {
         this(
                 protocolHash,
@@ -68,7 +72,7 @@ public final class ReleaseManager {
                 CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS));
     }
 
-    /** Tries again by {@code retryExecutor}. */
+    /** Creates a manager that schedules the retries of failed store operations on {@code retryExecutor}. */
     ReleaseManager(
             String protocolHash,
             Supplier<Collection<TypeProtocol>> protocols,
@@ -83,18 +87,20 @@ public final class ReleaseManager {
     }
 
     /**
-     * Reads the contract without changing it.
+     * Reads and checks the contract without changing it.
      *
-     * @return fails as {@link #joinContract} does; an empty contract if no type of this node stores anything
+     * @return the contract, which is empty if this node has no persistent types; fails in the same cases as
+     *     {@link #joinContract}
      */
     public CompletionStage<ReleaseContract> readContract() {
         return updateWithRetries(UnaryOperator.identity(), () -> false, MAX_RETRIES);
     }
 
     /**
-     * Compares what is stored with what this node's entities can read, and has them write what the contract can read.
+     * Checks that this release can read the stored data, adds it to the contract, and restricts entities to writing
+     * what the contract's release can read. Store failures are retried for about 30 seconds.
      *
-     * @return fails with {@link UnreadableStoreException} if something would be lost; tries for half a minute if the store fails
+     * @return the updated contract; fails with {@link UnreadableStoreException} if data would be lost
      */
     public CompletionStage<ReleaseContract> joinContract() {
         return updateWithRetries(
@@ -108,10 +114,10 @@ public final class ReleaseManager {
     }
 
     /**
-     * Checks stored requests against the releases of these members from now on.
+     * Sets the members whose releases must be able to read the requests that are stored from now on.
      *
-     * @param hashes the protocol hashes of the members that differ from this node
-     * @return false if the protocol of one of them is not known, which {@link #reloadJoinedReleases} may change
+     * @param hashes the protocol hashes of the members that run another release
+     * @return false if the protocol of one of them is unknown, in which case {@link #reloadJoinedReleases} may find it
      */
     synchronized boolean setMemberHashes(Set<String> hashes) {
         if (!hashes.equals(memberHashes)) {
@@ -121,12 +127,12 @@ public final class ReleaseManager {
         return latestContract.joinedReleases().keySet().containsAll(hashes);
     }
 
-    /** Reads the protocols that other releases have added to the contract before they joined. */
+    /** Reads the protocols that other releases added to the contract before they joined. */
     CompletionStage<Void> reloadJoinedReleases() {
         return readContract().thenAccept(this::mergeJoinedReleases);
     }
 
-    /** Takes only the protocols, because the contract may have been settled while it was being read. */
+    /** Merges only the joined releases, because the contract may have been settled while it was being read. */
     private synchronized void mergeJoinedReleases(ReleaseContract stored) {
         SortedMap<String, List<String>> joined = new TreeMap<>(latestContract.joinedReleases());
         joined.putAll(stored.joinedReleases());
@@ -140,7 +146,7 @@ public final class ReleaseManager {
         protocols().forEach(type -> rollouts.apply(type.name()).setOtherReleases(others));
     }
 
-    /** Another release has come: what is stored may have been written by it. */
+    /** Marks a rollout as in progress for all types, because the other release may now write stored data. */
     void onOtherReleaseJoined() {
         for (TypeProtocol type : protocols()) {
             RolloutGuard rollout = rollouts.apply(type.name());
@@ -148,7 +154,7 @@ public final class ReleaseManager {
         }
     }
 
-    /** From now on, follows the members of the cluster; once, when the node is up. */
+    /** Logs compatibility warnings and starts the {@link ReleaseActor}. Must be called once, when the node is up. */
     public void startWatchingMembers(ExtendedActorSystem system, boolean keepRollback) {
         for (TypeProtocol type : protocols()) {
             EntitySchema reader = rollouts.apply(type.name()).readerSchema();
@@ -160,24 +166,24 @@ public final class ReleaseManager {
         system.systemActorOf(ReleaseActor.props(this, protocolHash, keepRollback), "muster-release");
     }
 
-    /** Whether another release counts for some type. */
+    /** Returns whether another release has to be taken into account for any entity type. */
     boolean isRolloutInProgress() {
         return differsFromContract()
                 || protocols().stream()
                         .anyMatch(type -> rollouts.apply(type.name()).isInProgress());
     }
 
-    /** Whether the contract is that of another release, which has other forms or other types. */
+    /** Returns whether the contract describes another release, with different schemas or different types. */
     boolean differsFromContract() {
         return differsFromContract;
     }
 
     /**
-     * Makes this release that of the contract.
+     * Makes this release the contract's release.
      *
-     * @param isSoleRelease whether all members are of this release; asked again when the contract has been written, as one of another release that was
-     *     not seen before then reads the contract once more before it serves
-     * @return whether this node writes for its own release alone from now on
+     * @param isSoleRelease whether all members run this release. It is evaluated again after the write. A member of
+     *     another release that appears later than that rereads the contract before it serves requests
+     * @return whether this node may now write data that only its own release can read
      */
     CompletionStage<Boolean> settleContract(BooleanSupplier isSoleRelease) {
         return updateWithRetries(stored -> stored.settleTo(protocols()), isSoleRelease, MAX_RETRIES)
@@ -190,7 +196,10 @@ public final class ReleaseManager {
                 });
     }
 
-    /** Another node may read or replace the contract at the same time, and a store may be slow to start. */
+    /**
+     * Retries because another node may read or replace the contract concurrently, and because the store may be slow to
+     * start.
+     */
     private CompletionStage<ReleaseContract> updateWithRetries(
             UnaryOperator<ReleaseContract> change, BooleanSupplier shouldWrite, int retriesLeft) {
         return tryUpdate(change, shouldWrite).exceptionallyCompose(failure -> {

@@ -12,14 +12,15 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What speaks against bringing a cluster from one release to another, node by node. */
+/** Checks whether a cluster can be moved from one release to another, one node at a time. */
 public final class RolloutCheck {
     private RolloutCheck() {}
 
     /**
-     * Why the release with these protocols cannot follow a former one, a sentence each.
+     * Returns one message for each reason why the release with these protocols cannot be rolled out over the previous
+     * one.
      *
-     * @param previousLines the lines of the former protocol
+     * @param previousLines the protocol lines of the previous release
      */
     public static List<String> findRolloutProblems(
             Collection<String> previousLines, Collection<TypeProtocol> protocols) {
@@ -47,7 +48,11 @@ public final class RolloutCheck {
         return List.copyOf(problems);
     }
 
-    /** Which requests have to wait until all members are of this release, though the former one knows them; a sentence for each thing that they store. */
+    /**
+     * Returns one message for each new event or state version that the previous release cannot read and that has no
+     * downcast. Requests that would store it must wait until the rollout is over, even if the previous release has
+     * them.
+     */
     static List<String> findMissingDowncasts(EntitySchema previous, TypeProtocol protocol) {
         return protocol.findVersionsWithoutDowncast(previous).stream()
                 .map(name -> protocol.name() + ": members of the previous release cannot read the new version of "
@@ -56,7 +61,10 @@ public final class RolloutCheck {
                 .toList();
     }
 
-    /** Why the former release cannot read what this one will have stored once all members are of it, a sentence each. */
+    /**
+     * Returns one message for each kind of data that this release stores after the rollout and that the previous
+     * release could not read.
+     */
     public static List<String> findRollbackProblems(
             Collection<String> previousLines, Collection<TypeProtocol> protocols) {
         SortedMap<String, EntitySchema> previousSchemas = EntitySchema.parse(previousLines);

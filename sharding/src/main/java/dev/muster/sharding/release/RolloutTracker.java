@@ -4,15 +4,18 @@ import dev.muster.membership.wire.Pure;
 import java.time.Duration;
 
 /**
- * Decides when a rollout is over: for a new release as soon as the last member of the other one has left, or a little later if it has died, as it is
- * probably started again; for the old one, after a new release was withdrawn, a good while later. Not thread safe.
+ * Decides when a rollout is over. Not thread safe.
+ *
+ * <p>For the new release, it is over as soon as the last member of the old release has left. If that member died
+ * instead, there is a short grace period, because it will probably be restarted. For the old release, after the new one
+ * was rolled back, it is over only after a much longer grace period.
  */
 @Pure
 final class RolloutTracker {
-    /** How long a release that has gone may come back and find what it has stored. */
+    /** How long a release that was rolled back can return and still find the data that it stored. */
     static final Duration ROLLBACK_GRACE_PERIOD = Duration.ofHours(1);
 
-    /** How long one that has died may take to come back. */
+    /** How long to wait for a member of the old release that died to be restarted. */
     static final Duration RESTART_GRACE_PERIOD = Duration.ofSeconds(30);
 
     private boolean hasSeenOtherRelease;
@@ -21,7 +24,7 @@ final class RolloutTracker {
     private boolean hasObserved;
     private long lastSeenNanos;
 
-    /** Whether members of another release are there, at {@code nowNanos}. */
+    /** Records whether the cluster contains members of another release at {@code nowNanos}. */
     void onMembersObserved(boolean hasOtherRelease, long nowNanos) {
         if (hasOtherRelease || !hasObserved) {
             hasObserved = true;
@@ -30,21 +33,23 @@ final class RolloutTracker {
         hasSeenOtherRelease |= hasOtherRelease;
     }
 
-    /** A member of another release has died. */
+    /** Records that a member of another release was downed. */
     void onOtherMemberDied(long nowNanos) {
         hasOtherMemberDied = true;
         lastDeathNanos = nowNanos;
     }
 
-    /** Whether another release may still be there, or come back. */
+    /**
+     * Returns whether another release has been seen since the contract was last settled, so that it may still be
+     * running or come back.
+     */
     boolean hasSeenOtherRelease() {
         return hasSeenOtherRelease;
     }
 
     /**
-     * Whether the store's contract may become that of this node's release.
-     *
-     * @param differsFromContract whether this release differs from the contract
+     * Returns whether the grace period has passed, so that this release may become the contract's release. The caller
+     * checks that no member of another release is left.
      */
     boolean canSettleContract(boolean differsFromContract, long nowNanos) {
         return differsFromContract
@@ -52,7 +57,7 @@ final class RolloutTracker {
                 : nowNanos - lastSeenNanos >= ROLLBACK_GRACE_PERIOD.toNanos();
     }
 
-    /** The contract is that of this release, and all members are of it. */
+    /** Resets the tracker after this release has become the contract's release. */
     void onContractSettled() {
         hasSeenOtherRelease = false;
         hasOtherMemberDied = false;

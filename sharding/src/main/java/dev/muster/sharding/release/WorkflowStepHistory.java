@@ -8,10 +8,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * At which steps the stored workflows of one type may be.
+ * The names of the steps that stored workflows of one type may be at.
  *
- * @param current those of the release that has joined last
- * @param previous those of the last release before it that had others
+ * @param current the steps of the release that joined last
+ * @param previous the steps of the most recent earlier release that had different steps
  */
 @Pure
 public record WorkflowStepHistory(List<String> current, List<String> previous) {
@@ -22,12 +22,12 @@ public record WorkflowStepHistory(List<String> current, List<String> previous) {
         previous = List.copyOf(previous);
     }
 
-    /** The same once a release with these steps serves. */
+    /** Returns the history after a release with these steps has joined. */
     WorkflowStepHistory withJoinedRelease(List<String> steps) {
         return current.equals(steps) ? this : new WorkflowStepHistory(steps, current);
     }
 
-    /** Those that a release with these steps does not have. */
+    /** Returns the recorded steps that a release with these steps lacks. */
     List<String> findMissingIn(List<String> steps) {
         return Stream.concat(current.stream(), previous.stream())
                 .distinct()
@@ -35,7 +35,7 @@ public record WorkflowStepHistory(List<String> current, List<String> previous) {
                 .toList();
     }
 
-    /** As one word, whatever the names contain. */
+    /** Returns the stored form. Names are encoded in Base64, so the result never contains whitespace. */
     String toText() {
         return encodeNames(current) + ";" + encodeNames(previous);
     }
@@ -46,7 +46,7 @@ public record WorkflowStepHistory(List<String> current, List<String> previous) {
                 .collect(Collectors.joining(","));
     }
 
-    /** Reads what {@link #toText} makes. */
+    /** Parses the output of {@link #toText}. */
     static WorkflowStepHistory parse(String text) {
         String[] lists = text.split(";", -1);
         return new WorkflowStepHistory(decodeNames(lists[0]), decodeNames(lists[1]));

@@ -1,4 +1,7 @@
-/** How two releases of an application serve in one cluster: what the store says about the forms of what it has, and who may write new ones. */
+/**
+ * Rolling releases: the contract that records the schemas of stored data, and the rules for when a new release may
+ * start to write data that the previous one cannot read.
+ */
 @NullMarked
 package dev.muster.sharding.release;
 

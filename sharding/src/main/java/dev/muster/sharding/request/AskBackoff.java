@@ -3,10 +3,10 @@ package dev.muster.sharding.request;
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
 
-/** When a request is sent again that its owner could not carry out yet: soon at first, then ever less often. */
+/** Computes the exponential backoff, with jitter, before a request is resent. */
 @Pure
 final class AskBackoff {
-    /** There is no time for another one, which is to be answered, too. */
+    /** Indicates that too little time remains for another attempt and its reply. */
     static final long NO_RETRY = -1;
 
     private static final long MIN_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
@@ -16,11 +16,11 @@ final class AskBackoff {
     private AskBackoff() {}
 
     /**
-     * How long to wait, or {@link #NO_RETRY}.
+     * Returns the delay before the next attempt, or {@link #NO_RETRY}.
      *
-     * @param failureCount how often it has been refused
-     * @param remainingNanos how much time there is for an answer
-     * @param jitter from 0 to 1, so that those who were refused together do not come back together
+     * @param failureCount the number of failed attempts so far
+     * @param remainingNanos the time until the ask's deadline
+     * @param jitter a random number from 0 to 1, so that requests that were rejected together are not retried together
      */
     static long delayNanos(int failureCount, long remainingNanos, double jitter) {
         if (remainingNanos < 2 * MIN_BACKOFF_NANOS) {

@@ -23,35 +23,36 @@ import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * The requests of one node that are not answered yet. They have no actor, and no timer of their own unless they are repeated. Most are answered
- * before anybody has to know of them, so they are only strung together; a sweep now and then keeps those that are still open, and ends those whose
- * time is up. Only what goes to another node gets a number, by which its answer finds it. Thread safe.
+ * Tracks the pending asks of one node and times them out. An ask has no actor, and no timer of its own unless it is
+ * being retried.
+ *
+ * <p>Most asks complete quickly, so a new ask is only pushed onto a lock-free list. A periodic sweep takes that list,
+ * keeps the asks that are still pending, and expires those past their deadline. Only an ask that is sent to another
+ * node gets a correlation id and an entry in a map. Thread safe.
  */
 public final class AskRegistry implements Extension {
-    /** How many may be open for longer than a sweep's period; further ones are refused. */
+    /** The maximum number of asks that may stay pending across a sweep. Further asks fail as overloaded. */
     static final int MAX_PENDING_ASKS = 1_000_000;
 
-    /** When so many are strung together, whoever asks sweeps. */
+    /** When this many asks have accumulated since the last sweep, the calling thread runs a sweep itself. */
     private static final int MAX_UNSWEPT_ASKS = 100_000;
 
     private static final PerSystemExtensionId<AskRegistry> ID = new PerSystemExtensionId<>(AskRegistry::new);
     private static final Duration SWEEP_PERIOD = Duration.ofMillis(20);
 
-    /** How long an answered ask may be kept, with its reply. */
+    /** The longest time that a completed ask, and thus its reply, stays referenced. */
     private static final Duration FULL_SCAN_PERIOD = Duration.ofSeconds(1);
 
     private final RecentAsks recent = new RecentAsks();
 
-    /** What was open at a sweep. Belongs to the sweep, as do the next three. */
+    /** The asks that were still pending at a sweep. This field and the next three are guarded by this object's lock. */
     private List<PendingAsk<?>> longRunning = new ArrayList<>();
 
-    /** None of these has an earlier deadline. */
+    /** No long-running ask has an earlier deadline. */
     private long earliestDeadlineNanos = Long.MAX_VALUE;
 
-    /** When they were last looked through. */
     private long lastScanNanos;
 
-    /** How many of them were open then. */
     private int sizeAfterLastScan;
 
     private volatile boolean isFull;
@@ -77,17 +78,16 @@ public final class AskRegistry implements Extension {
         system.registerOnTermination(this::expireAll);
     }
 
-    /** Those of an actor system. */
     public static AskRegistry of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }
 
-    /** A new one; it has failed already when too many are open. */
+    /** Creates a pending ask. The returned ask has already failed if too many are pending or the node has stopped. */
     public <R> PendingAsk<R> newAsk(AskTarget target, String entityId, Class<?> requestClass, Duration timeout) {
         return newAsk(target, entityId, requestClass, timeout, null);
     }
 
-    /** The same for one that may be observed. */
+    /** Creates a pending ask that reports its outcome to {@code activity}, if that is not null. */
     public <R> PendingAsk<R> newAsk(
             AskTarget target,
             String entityId,
@@ -111,24 +111,25 @@ public final class AskRegistry implements Extension {
         return ask;
     }
 
-    /** A number for an ask that goes to another node. */
+    /** Registers an ask that is sent to another node, and returns its correlation id. */
     long registerRemoteAsk(PendingAsk<?> ask) {
         long correlationId = lastCorrelationId.incrementAndGet();
         remoteAsks.put(correlationId, ask);
         return correlationId;
     }
 
-    /** An ask that went to another node has ended. */
     void unregisterRemoteAsk(long correlationId) {
         remoteAsks.remove(correlationId);
     }
 
-    /** Has an ask sent again after a while. */
     void scheduleResend(PendingAsk<?> ask, long delayNanos) {
         schedule(delayNanos, ask::resend, ask::expire);
     }
 
-    /** Does something after a while, or something else at once when the actor system ends. */
+    /**
+     * Runs {@code action} after a delay. If the scheduler has already shut down, runs {@code onTerminated} immediately
+     * instead.
+     */
     public void schedule(long delayNanos, Runnable action, Runnable onTerminated) {
         try {
             scheduler.scheduleOnce(Duration.ofNanos(delayNanos), action, executor);
@@ -137,7 +138,7 @@ public final class AskRegistry implements Extension {
         }
     }
 
-    /** The answer to a request of this node has come from another. */
+    /** Completes the ask that a reply from another node refers to, or counts the reply as late. */
     public void onRemoteReply(long correlationId, EncodedReply answer) {
         PendingAsk<?> ask = remoteAsks.remove(correlationId);
         if (ask == null) {
@@ -147,12 +148,12 @@ public final class AskRegistry implements Extension {
         }
     }
 
-    /** A node that requests were sent to has been removed: nobody will answer them. */
+    /** Fails the asks that were sent to a removed node, because no reply can arrive. */
     public void onNodeRemoved(NodeId node) {
         for (PendingAsk<?> ask : remoteAsks.values()) {
             if (node.equals(ask.sentTo())) {
                 executor.execute(() -> {
-                    if (node.equals(ask.sentTo())) { // else it has been refused just now, and is repeated
+                    if (node.equals(ask.sentTo())) { // Otherwise it was just rejected and is being retried.
                         expire(ask, counters.lostAsks);
                     }
                 });
@@ -160,18 +161,16 @@ public final class AskRegistry implements Extension {
         }
     }
 
-    /** The time of an ask is up. */
     void onDeadlineReached(PendingAsk<?> ask) {
         expire(ask, counters.expiredAsks);
     }
 
-    /** Completes when those that are open now have ended, however. */
+    /** Returns a future that completes when all currently pending asks have succeeded or failed. */
     public synchronized CompletableFuture<?> whenCurrentAsksComplete() {
         sweep();
         return CompletableFuture.allOf(longRunning.toArray(CompletableFuture[]::new));
     }
 
-    /** How many other nodes have to answer. */
     public int remoteAskCount() {
         return remoteAsks.size();
     }
@@ -184,7 +183,7 @@ public final class AskRegistry implements Extension {
         return protocols;
     }
 
-    /** The time since this was made. */
+    /** Returns the time since this registry was created, which is the time base of all deadlines. */
     long elapsedNanos() {
         return System.nanoTime() - originNanos;
     }
@@ -205,7 +204,10 @@ public final class AskRegistry implements Extension {
         isFull = longRunning.size() > MAX_PENDING_ASKS;
     }
 
-    /** Looking whenever they have doubled costs little for each ask, and lets answered ones go before the garbage collector has to copy them. */
+    /**
+     * Scanning whenever the list has doubled has a low amortized cost per ask, and releases completed asks before the
+     * garbage collector has to copy them.
+     */
     private boolean isFullScanDue(long nowNanos) {
         return earliestDeadlineNanos <= nowNanos
                 || nowNanos - lastScanNanos >= FULL_SCAN_PERIOD.toNanos()
@@ -225,7 +227,9 @@ public final class AskRegistry implements Extension {
         return false;
     }
 
-    /** Nobody answers any more. Not with the lock: what is attached to a future may ask again. */
+    /**
+     * Fails all pending asks at shutdown. They are completed outside the lock, because their callbacks may ask again.
+     */
     private void expireAll() {
         isTerminated = true;
         List<PendingAsk<?>> remaining;

@@ -1,4 +1,4 @@
 package dev.muster.sharding.request;
 
-/** By what an entity knows a request that is not to run twice. */
+/** A key that an entity uses to deduplicate a request, or to look up one of its outbox messages. */
 public sealed interface DeliveryKey permits IdempotencyKey, OutboxMessageKey, SettlementQueryKey {}

@@ -11,7 +11,9 @@ import dev.muster.sharding.codec.WireNames;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What came of a request: a value when it succeeded, otherwise a sentence. */
+/**
+ * The serializable outcome of a request: the encoded value on success, and otherwise a failure status with a message.
+ */
 public record EncodedReply(ReplyStatus status, String text, Cbor value) implements Envelope {
     private static final int MAX_TEXT_LENGTH = 2000;
 
@@ -27,7 +29,10 @@ public record EncodedReply(ReplyStatus status, String text, Cbor value) implemen
         return new EncodedReply(status, text, Cbor.EMPTY);
     }
 
-    /** The reply to a request as it travels to who takes messages up to a limit; a failure when it cannot be encoded. */
+    /**
+     * Encodes the reply to a request. Returns a failure if the value cannot be encoded, or exceeds the message size
+     * limit of this node or the receiver.
+     */
     public static EncodedReply encode(
             ProtocolRegistry protocols,
             TypeProtocol protocol,

@@ -4,9 +4,9 @@ import dev.muster.membership.wire.Unicode;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Which entity.
+ * Identifies an entity by its type and id.
  *
- * @param type the name of its type
+ * @param type the name of the entity type
  */
 public record EntityName(String type, String id) implements Comparable<EntityName> {
     private static final int MAX_ID_BYTES = 1024;
@@ -17,13 +17,13 @@ public record EntityName(String type, String id) implements Comparable<EntityNam
         return byType == 0 ? id.compareTo(other.id) : byType;
     }
 
-    /** For people. */
+    /** Returns the form used in log and error messages, such as {@code Counter [c1]}. */
     @Override
     public String toString() {
         return type + " [" + id + "]";
     }
 
-    /** Returns the id if an entity can have it, and throws {@link IllegalArgumentException} otherwise. */
+    /** Returns the id if it is a valid entity id, and throws {@link IllegalArgumentException} otherwise. */
     @SuppressWarnings("ConstantValue") // callers may not have a null checker
     public static String requireValidId(String id) {
         if (id == null || id.isEmpty()) {

@@ -3,13 +3,12 @@ package dev.muster.sharding.request;
 import dev.muster.membership.wire.Unicode;
 
 /**
- * What a caller calls a request that is to run once, however often it is sent.
+ * The caller's key for a request that must be executed at most once, however often it is sent.
  *
- * @param text the caller's name for it, of 1 to 200 characters
- * @param firstTriedMillis when it was sent first, by the caller's clock
+ * @param text the key, of 1 to 200 characters
+ * @param firstTriedMillis the time of the first attempt, by the caller's clock
  */
 public record IdempotencyKey(String text, long firstTriedMillis) implements DeliveryKey {
-    /** So many characters a name may have. */
     public static final int MAX_LENGTH = 200;
 
     public IdempotencyKey {

@@ -5,7 +5,10 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The reply that a caller waits for. If the ask is observed, that ends first, and what the caller has attached goes on in the caller's trace. */
+/**
+ * The future of an ask's reply. If the ask is instrumented, completing the future first ends its span and timer, and
+ * then runs the caller's callbacks in the caller's trace context.
+ */
 class ObservedReply<R> extends CompletableFuture<R> {
     private final @Nullable ObservedActivity activity;
 
@@ -13,7 +16,6 @@ class ObservedReply<R> extends CompletableFuture<R> {
         this.activity = activity;
     }
 
-    /** The reply has come in so many bytes. */
     final void recordReplySize(int bytes) {
         if (activity != null) {
             activity.setSizeBytes(bytes);

@@ -3,7 +3,10 @@ package dev.muster.sharding.request;
 import dev.muster.membership.NodeId;
 import org.jspecify.annotations.Nullable;
 
-/** Stands for whoever has told something: takes any answer and drops it, and gets back only what cannot be done yet. */
+/**
+ * The reply target of a tell. It discards all replies and failures; an implementation handles only requests that must
+ * be retried.
+ */
 public interface OneWayReplyTo extends ReplyTo {
     @Override
     default long correlationId() {

@@ -1,16 +1,17 @@
 package dev.muster.sharding.request;
 
 /**
- * Which message an entity has stored and sends until it is answered.
+ * Identifies a message in an entity's outbox, which the entity resends until it is acknowledged.
  *
- * @param number above those of all messages that it has stored before
- * @param token if the receiver has doubted whether the message is still to be handled, what it has said then; otherwise 0
+ * @param number the sequence number, which is higher than that of every message the sender stored earlier
+ * @param token the token that the receiver issued to have the sender confirm that the message is still pending, or 0 if
+ *     it issued none
  */
 public record OutboxMessageKey(Origin origin, long number, long token) implements DeliveryKey {
     /**
-     * Who sends.
+     * The sending entity.
      *
-     * @param generation tells an entity from one that had its id before and was erased
+     * @param generation distinguishes the entity from an erased one that had the same id
      */
     public record Origin(EntityName sender, long generation) {}
 }

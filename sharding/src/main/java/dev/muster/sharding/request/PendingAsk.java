@@ -16,8 +16,11 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request of this node that is not answered yet: completes with the reply, or with an {@link EntityException}, on the thread that answers.
- * Whoever waits for it ends it when its time is up, so that this needs no other thread, which somebody else may block. Thread safe.
+ * An ask from this node that is waiting for its reply. It completes with the reply or an {@link EntityException}, on
+ * the thread that delivers the reply.
+ *
+ * <p>A thread that blocks on this future expires it at the deadline itself, so a timeout does not depend on another
+ * thread that might be blocked too. Thread safe.
  */
 public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     private final AskRegistry asks;
@@ -27,18 +30,24 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     private final long startNanos;
     private final Duration timeout;
     private volatile @Nullable NodeId sentTo;
-    /** What is sent again if it cannot be carried out yet; null when this has ended. Whoever needs it comes after the one who has set it. */
+    /**
+     * The delivery to resend if the owner cannot execute it yet; null once the ask has completed. It is not volatile
+     * because it is set before the request is sent, which happens before any resend.
+     */
     private @Nullable RequestDelivery delivery;
 
-    /** What whoever waits does first, if the request has not left at once. Another thread may not see it, and has no use for it. */
+    /**
+     * Runs before a thread blocks on this ask, if the request has been held back. It is not volatile because only the
+     * thread that set it needs to see it.
+     */
     private @Nullable Runnable beforeWaitAction;
 
     private volatile @Nullable Rejection rejection;
 
-    /** What other nodes call it; 0 if it has not left this one. */
+    /** The id that a reply from another node refers to; 0 if the request has not left this node. */
     private volatile long correlationId;
 
-    /** The one that was asked before it, until they are swept. */
+    /** The next older ask in {@link RecentAsks}, until the list is swept. */
     private @Nullable PendingAsk<?> previous;
 
     PendingAsk(AskRegistry asks, AskTarget target, String entityId, Class<?> requestClass, Options options) {
@@ -51,11 +60,14 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         this.timeout = options.timeout();
     }
 
-    /** When it began, how long it waits, and who observes it. */
+    /** The start time, the timeout and the optional instrumentation of an ask. */
     record Options(
             long startNanos, Duration timeout, @Nullable ObservedActivity activity) {}
 
-    /** Why it could not be carried out yet, how often it has been refused, and whether it has been sent again since. */
+    /**
+     * The latest reason why the owner could not execute the request yet, the number of rejections, and whether the
+     * request has been resent since.
+     */
     private record Rejection(String text, int count, boolean isResent) {}
 
     @Override
@@ -79,7 +91,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         while (!isDone()) {
             try {
                 awaitUntilDeadline();
-            } catch (InterruptedException interrupted) { // which does not end a join
+            } catch (InterruptedException interrupted) { // join() is not interruptible.
                 isInterrupted = true;
             }
         }
@@ -96,7 +108,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         } catch (TimeoutException late) {
             asks.onDeadlineReached(this);
         } catch (ExecutionException | CancellationException ended) {
-            // whoever waits gets that from super
+            // The caller receives this failure from the superclass.
         }
     }
 
@@ -126,29 +138,34 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         return timeout;
     }
 
-    /** What this is the ask of. Before it is sent. */
+    /** Stores the delivery for retries. Must be called before the request is sent. */
     public void setDelivery(RequestDelivery sentDelivery) {
         delivery = sentDelivery;
     }
 
-    /** Its request is held back until the code that asks has ended, unless that waits for the answer: then {@code action} lets it leave. */
+    /**
+     * An entity's requests are held back until its handler returns. If the handler blocks on this ask, {@code action}
+     * runs first to send the request.
+     */
     public void setBeforeWaitAction(Runnable action) {
         beforeWaitAction = action;
     }
 
-    /** Why it could not be carried out yet, as a clause; null when that has not happened. */
+    /**
+     * Returns why the owner could not execute the request yet, as a clause for an error message, or null if it was
+     * never rejected.
+     */
     @Nullable
     public String lastRejectionReason() {
         Rejection last = rejection;
         return last == null ? null : last.text();
     }
 
-    /** How long it has waited. */
     public Duration elapsed() {
         return Duration.ofNanos(asks.elapsedNanos() - startNanos);
     }
 
-    /** The other node that the request was sent to; null when it was not sent to one, or not yet. */
+    /** Returns the remote node that the request was sent to, or null if it has not left this node. */
     @Nullable
     public NodeId sentTo() {
         return sentTo;
@@ -159,18 +176,21 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         if (correlationId == 0) {
             correlationId = asks.registerRemoteAsk(this);
             if (isDone()) {
-                asks.unregisterRemoteAsk(correlationId); // it may have ended before it had one
+                asks.unregisterRemoteAsk(correlationId); // The ask may have completed before it was registered.
             }
         }
         return correlationId;
     }
 
-    /** For {@link RecentAsks}, before another thread can see it. */
+    /** Links this ask into {@link RecentAsks}. Must be called before another thread can see this ask. */
     void linkTo(@Nullable PendingAsk<?> previousAsk) {
         previous = previousAsk;
     }
 
-    /** The one before, which it forgets, lest one that stays open keeps all before it in memory. */
+    /**
+     * Returns the next older ask and clears the link, so that a long-running ask does not keep all older ones in
+     * memory.
+     */
     @Nullable
     PendingAsk<?> unlinkPrevious() {
         PendingAsk<?> previousAsk = previous;
@@ -226,19 +246,20 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         Rejection last = rejection;
         if (status == ReplyStatus.NOT_YET) {
             retryLater(new Rejection(text, last == null ? 1 : last.count() + 1, false));
-        } else if (status == ReplyStatus.NOT_OWNER && last != null) { // its shard moves, perhaps to a newer node
+        } else if (status == ReplyStatus.NOT_OWNER
+                && last != null) { // The shard is moving, possibly to an upgraded node.
             retryLater(new Rejection(last.text(), last.count() + 1, false));
         } else {
             fail(status.toException(text));
         }
     }
 
-    /** Sends it again after a while, or gives it up when there is no time for that. */
+    /** Schedules a resend after a backoff, or fails the ask if too little time remains. */
     private void retryLater(Rejection newRejection) {
         rejection = newRejection;
         release();
         sentTo = null;
-        correlationId = 0; // a late answer is not taken for the next one
+        correlationId = 0; // A late reply must not be mistaken for the reply to the retry.
         long delayNanos = AskBackoff.delayNanos(
                 newRejection.count(),
                 deadlineNanos() - asks.elapsedNanos(),
@@ -250,7 +271,6 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         }
     }
 
-    /** The time has come to send it once more. */
     void resend() {
         RequestDelivery toResend = delivery;
         Rejection last = rejection;
@@ -265,7 +285,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
                 + " times in " + elapsed().toMillis() + " ms; retry later");
     }
 
-    /** Nobody has answered; false when somebody has, after all. */
+    /** Fails the ask because no reply arrived. Returns false if it had already completed. */
     public boolean expire() {
         if (isDone()) {
             release();
@@ -275,7 +295,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         return fail(last == null || last.isResent() ? target.timeoutException(this) : retriesExhaustedException(last));
     }
 
-    /** Also for what comes from another node. */
+    /** Completes the ask with an encoded reply, which may come from this node or another. */
     @Override
     public void replyEncoded(EncodedReply answer) {
         if (answer.status() != ReplyStatus.SUCCESS) {
@@ -302,13 +322,17 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         return isFirst;
     }
 
-    @SuppressWarnings({"unchecked", "NullAway"}) // it is what the request declares: R, null only for Void
+    // the value has the request's declared reply type R, and is null only for Void
+    @SuppressWarnings({"unchecked", "NullAway"})
     private void succeed(@Nullable Object value) {
         complete((R) value);
         release();
     }
 
-    /** No other node has to answer it any more. Also for one that somebody else has completed. */
+    /**
+     * Unregisters the correlation id and, if the ask has completed, drops its references. Also called for asks that the
+     * caller completed or canceled.
+     */
     void release() {
         if (isDone()) {
             delivery = null;

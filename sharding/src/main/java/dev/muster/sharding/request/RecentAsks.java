@@ -3,14 +3,17 @@ package dev.muster.sharding.request;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** The asks since the last sweep, strung together: each knows the one before. Lock-free and thread safe. */
+/**
+ * A lock-free linked stack of the asks created since the last sweep. The links are stored in the asks themselves.
+ * Thread safe.
+ */
 final class RecentAsks {
     private final AtomicReference<@Nullable PendingAsk<?>> latest = new AtomicReference<>();
 
-    /** Written by many threads without synchronization: it only says when to sweep early, and may be a little wrong. */
+    /** Updated without synchronization. It only triggers an early sweep, so it may be slightly inaccurate. */
     private int approximateSize;
 
-    /** Adds one that no other thread can see yet; returns about how many there are. */
+    /** Pushes an ask that no other thread can see yet, and returns the approximate size of the stack. */
     int add(PendingAsk<?> ask) {
         PendingAsk<?> previous;
         do {
@@ -21,7 +24,9 @@ final class RecentAsks {
         return approximateSize;
     }
 
-    /** Takes all; {@link PendingAsk#unlinkPrevious} leads from the one that is returned to the others. */
+    /**
+     * Empties the stack and returns the newest ask. {@link PendingAsk#unlinkPrevious} leads from it to the older ones.
+     */
     @Nullable
     PendingAsk<?> takeAll() {
         return latest.getAndSet(null);

@@ -10,7 +10,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.codec.ReleaseMismatchException;
 
-/** How a request ended. The codes are on the wire: never change one. */
+/** The outcome of a request. The codes are sent on the wire and must never change. */
 public enum ReplyStatus {
     SUCCESS(0),
     REJECTED(1),
@@ -19,18 +19,24 @@ public enum ReplyStatus {
     UNSERIALIZABLE(4),
     OVERLOADED(5),
     NOT_OWNER(6),
-    /** Nothing was done, as the owner is of a release that cannot do it, or as not all members are of one that can. See {@link ReleaseMismatchException}. */
+    /**
+     * The request had no effect and should be retried, for example because the owner or another member runs a release
+     * that does not support it. See {@link ReleaseMismatchException}.
+     */
     NOT_YET(7),
     /**
-     * It is not known any more whether a request with that key has run. Only for requests with a key. To a message with a {@link OutboxMessageKey} the text is
-     * the token by which whoever sends it confirms that it is still to be handled, or {@value #HANDLED}.
+     * The entity can no longer determine whether the request with this key was executed. For a message with a
+     * {@link OutboxMessageKey}, the reply's text is either {@value #HANDLED} or the token with which the sender
+     * confirms that the message is still pending.
      */
     FORGOTTEN(8);
 
-    /** What is said of a message that was handled, and whose answer nobody waits for. */
+    /** The text of a {@link #FORGOTTEN} reply to a message that was already handled and whose reply is not needed. */
     public static final String HANDLED = "handled";
 
-    /** Ends the text of a failure that must not be retried automatically, because the retry would arrive out of order. */
+    /**
+     * Ends the text of a failure that must not be retried automatically, because the retry would arrive out of order.
+     */
     public static final String OVERTAKEN_SUFFIX = "; nothing was done, and later requests have gone ahead";
 
     private final int code;
@@ -43,7 +49,7 @@ public enum ReplyStatus {
         return code;
     }
 
-    /** What whoever asked gets to see. */
+    /** Creates the exception that the caller receives for this failure status. */
     public EntityException toException(String text) {
         return switch (this) {
             case SUCCESS -> throw new AssertionError("SUCCESS cannot be converted to an exception: " + text);

@@ -3,43 +3,49 @@ package dev.muster.sharding.request;
 import dev.muster.membership.NodeId;
 import org.jspecify.annotations.Nullable;
 
-/** Who waits for the answer to a request. Only the first answer counts. Thread safe. */
+/** The recipient of the reply to a request. Only the first reply counts. Thread safe. */
 public interface ReplyTo {
-    /** For what an entity tells itself. */
+    /** Discards all replies. Used for messages that an entity sends to itself. */
     ReplyTo IGNORE = Ignore.INSTANCE;
 
     /**
-     * The number by which an answer from another node finds whoever asked; 0 when nobody wants one.
+     * Returns the id that matches a reply from another node to this ask, or 0 if no reply is expected.
      *
-     * @throws AssertionError when it was another node that asked: what came from there is not sent on
+     * @throws AssertionError if the ask came from another node, because such requests are never forwarded
      */
     long correlationId();
 
-    /** The request has been sent to another node. */
+    /** Records that the request has been sent to another node. */
     void markSentTo(NodeId node);
 
     /** Returns how much longer the caller will wait for the reply, or a negative value if that is unknown. */
     long remainingMillis();
 
-    /** Whether somebody has asked and does not wait any more. */
+    /**
+     * Returns whether this is an ask that is no longer waiting, because it was answered, timed out or was canceled.
+     * Always false for a tell.
+     */
     boolean isFinished();
 
-    /** Answers a request of that class with the value; with a failure when the value cannot be encoded and must be. */
+    /** Replies with a value. If the value has to be encoded and encoding fails, replies with a failure instead. */
     void reply(Class<?> requestClass, @Nullable Object value);
 
-    /** Answers as a request was answered before. */
+    /** Replies with an already encoded outcome, such as a stored reply. */
     void replyEncoded(EncodedReply answer);
 
-    /** Answers with a failure. */
+    /** Replies with a failure. */
     void fail(ReplyStatus status, String reason);
 
-    /** The request cannot be carried out yet, and nothing was done. Whoever sent it does so again for a while, also if it was told. */
+    /**
+     * Reports that the request cannot be executed yet and had no effect. The sending node retries it for a limited
+     * time, even if it is a tell.
+     */
     void requestRetry(RequestDelivery request, String reason);
 
-    /** Whether nobody waits for an answer, as the request was told. */
+    /** Returns whether the request is a tell, for which no caller awaits a reply. */
     boolean isOneWay();
 
-    /** Takes whatever comes back and drops it. */
+    /** Discards every reply and never retries. */
     enum Ignore implements OneWayReplyTo {
         INSTANCE;
 

@@ -8,11 +8,12 @@ import dev.muster.sharding.observation.TraceContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request on its way to an entity, inside a process. A stream encodes it.
+ * A request addressed to an entity, with its reply target. This is the in-process form; an outbound stream encodes it
+ * for other nodes.
  *
- * @param request the user's record, when nobody can change it; otherwise {@link EncodedValue}
- * @param key by what the entity knows it, if it is to run once
- * @param trace its {@link TraceContext}
+ * @param request the user's record if it is immutable, and otherwise its {@link EncodedValue} form
+ * @param key the key by which the entity deduplicates the request, or null
+ * @param trace the request's {@link TraceContext}
  */
 public record RequestDelivery(
         String entityType,
@@ -21,26 +22,25 @@ public record RequestDelivery(
         ReplyTo replyTo,
         @Nullable DeliveryKey key,
         String trace) {
-    /** One that is in no trace. */
+    /** Creates a delivery without a trace context. */
     public RequestDelivery(
             String entityType, String entityId, Object request, ReplyTo replyTo, @Nullable DeliveryKey key) {
         this(entityType, entityId, request, replyTo, key, TraceContext.NONE);
     }
 
-    /** One that runs whenever it comes. */
+    /** Creates a delivery without a deduplication key or a trace context. */
     public RequestDelivery(String entityType, String entityId, Object request, ReplyTo replyTo) {
         this(entityType, entityId, request, replyTo, null);
     }
 
-    /** The same of somebody else. */
     public RequestDelivery withReplyTo(ReplyTo newReplyTo) {
         return new RequestDelivery(entityType, entityId, request, newReplyTo, key, trace);
     }
 
     /**
-     * The request as it travels.
+     * Returns the request in its wire form.
      *
-     * @throws UnserializableMessage when it cannot be encoded
+     * @throws UnserializableMessage if the request cannot be encoded
      */
     public EncodedValue encodeRequest(ProtocolRegistry protocols) {
         if (request instanceof EncodedValue alreadyEncoded) {
@@ -58,7 +58,7 @@ public record RequestDelivery(
         return key == null || key instanceof IdempotencyKey;
     }
 
-    /** The name of the entity for people. */
+    /** Returns the entity's type and id for use in log and error messages. */
     public String label() {
         return entityType + " [" + entityId + "]";
     }

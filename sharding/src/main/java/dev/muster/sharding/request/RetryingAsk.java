@@ -13,12 +13,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the same again and again until there is an answer that stays, or the time is up. For requests that run once.
+ * Retries an ask until it succeeds, fails permanently or times out. This is safe only for requests with an idempotency
+ * key.
  *
- * @param <R> the reply
+ * @param <R> the reply type
  */
 public final class RetryingAsk<R> {
-    /** After this time a request or its answer counts as lost. */
+    /** After this time the request or its reply is considered lost, and the ask is retried. */
     private static final Duration MAX_ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
 
     /** Longer timeouts could overflow the arithmetic on nanoseconds. */
@@ -28,12 +29,15 @@ public final class RetryingAsk<R> {
     private final Function<Duration, CompletionStage<R>> sendAttempt;
     private final long deadlineNanos;
     private final CompletableFuture<R> result;
-    /** One attempt follows the other. */
+    /** Needs no synchronization, because attempts never overlap. */
     private int failureCount;
-    /** The last failure after which the request may have run nevertheless. */
+    /** The last failure after which the request may have been executed anyway. */
     private @Nullable Throwable lastAmbiguousFailure;
 
-    /** At most for the time {@code totalTimeout}; {@code sendAttempt} makes one attempt that lasts as long as it is told. */
+    /**
+     * Creates an ask that retries for at most {@code totalTimeout}. {@code sendAttempt} makes one attempt with the
+     * timeout passed to it.
+     */
     public RetryingAsk(
             AskRegistry asks,
             Duration totalTimeout,
@@ -57,7 +61,7 @@ public final class RetryingAsk<R> {
     }
 
     private void startAttempt() {
-        if (result.isDone()) { // by whoever asked
+        if (result.isDone()) { // The caller has canceled or completed it.
             return;
         }
         Duration remaining = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
@@ -87,7 +91,6 @@ public final class RetryingAsk<R> {
         }
     }
 
-    /** Whether another attempt may end otherwise. */
     private static boolean isRetryable(Throwable failure) {
         return failure instanceof AskTimeout
                 || (failure instanceof NotOwner

@@ -4,13 +4,13 @@ import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.EncodedValue;
 
 /**
- * Asks an entity whether it has stored that one of its messages was answered, so that it will never send it again. It says yes by {@link
- * ReplyStatus#FORGOTTEN}.
+ * Marks a request as a query to the sender of an outbox message: has it stored the acknowledgment, so that it will
+ * never resend the message? The sender confirms this by replying with {@link ReplyStatus#FORGOTTEN}.
  *
- * @param generation that of {@link OutboxMessageKey.Origin}
- * @param number that of {@link OutboxMessageKey}
+ * @param generation the generation in the message's {@link OutboxMessageKey.Origin}
+ * @param number the sequence number in the message's {@link OutboxMessageKey}
  */
 public record SettlementQueryKey(long generation, long number) implements DeliveryKey {
-    /** What is delivered with it: nothing. */
+    /** The empty payload of such a query. */
     public static final EncodedValue NO_REQUEST = new EncodedValue("", Cbor.EMPTY);
 }

@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Parts that several frames have. What reads throws {@link MalformedFrameException} when the bytes do not fit. */
+/**
+ * Reads and writes the fields that several frame types share. The read methods throw {@link MalformedFrameException} on
+ * invalid input.
+ */
 public final class WireFields {
     private static final int MAX_NAME_BYTES = 1024;
     private static final int MAX_NAMES = 10_000_000;
@@ -20,7 +23,7 @@ public final class WireFields {
 
     private WireFields() {}
 
-    /** The name of a type, or an entity's id. */
+    /** Reads a type name or an entity id. */
     public static String readName(FrameReader in) {
         return in.readString(MAX_NAME_BYTES);
     }
@@ -30,12 +33,15 @@ public final class WireFields {
         names.forEach(out::writeString);
     }
 
-    /** The ids of entities. */
+    /** Reads a list of entity ids. */
     public static List<String> readNames(FrameReader in) {
         return readList(in, MAX_NAMES, 1, WireFields::readName);
     }
 
-    /** A count, and so many elements, none of which takes less than {@code minElementBytes}. */
+    /**
+     * Reads a count followed by that many elements. {@code minElementBytes} lets the count be checked against the
+     * remaining input before memory is allocated.
+     */
     public static <T> List<T> readList(
             FrameReader in, int maxCount, int minElementBytes, Function<FrameReader, T> elementReader) {
         int count = in.readCount(maxCount, minElementBytes);
@@ -46,12 +52,11 @@ public final class WireFields {
         return elements;
     }
 
-    /** A {@link TraceContext}. */
+    /** Reads a {@link TraceContext}. */
     public static String readTrace(FrameReader in) {
         return in.readString(TraceContext.MAX_LENGTH);
     }
 
-    /** The number of a shard. */
     public static int readShard(FrameReader in) {
         return (int) in.readVarintAtMost(Integer.MAX_VALUE);
     }
@@ -68,7 +73,6 @@ public final class WireFields {
         return new Cbor(in.readBytes(WireCodec.MAX_VALUE_BYTES));
     }
 
-    /** The messages of a batch. */
     public static Cbor readBatchPayload(FrameReader in) {
         return new Cbor(in.readBytes(in.remaining()));
     }
@@ -87,7 +91,6 @@ public final class WireFields {
         out.writeString(key.text()).writeZigzag(key.firstTriedMillis());
     }
 
-    /** What a caller calls a request. */
     public static IdempotencyKey readIdempotencyKey(FrameReader in) {
         String text = readName(in);
         try {
@@ -102,7 +105,6 @@ public final class WireFields {
         out.writeVarint(key.number()).writeFixed64(key.token());
     }
 
-    /** What an entity calls a message that it has stored. */
     public static OutboxMessageKey readOutboxMessageKey(FrameReader in) {
         return new OutboxMessageKey(readOrigin(in), in.readVarint(), in.readFixed64());
     }
@@ -112,7 +114,6 @@ public final class WireFields {
         out.writeFixed64(origin.generation());
     }
 
-    /** Which entity sends, in which of its lives. */
     public static OutboxMessageKey.Origin readOrigin(FrameReader in) {
         return new OutboxMessageKey.Origin(readEntityName(in), in.readFixed64());
     }
@@ -121,7 +122,6 @@ public final class WireFields {
         out.writeString(entity.type()).writeString(entity.id());
     }
 
-    /** Which entity. */
     public static EntityName readEntityName(FrameReader in) {
         return new EntityName(readName(in), readName(in));
     }
@@ -130,12 +130,11 @@ public final class WireFields {
         out.writeFixed64(key.generation()).writeVarint(key.number());
     }
 
-    /** About which message an entity is asked. */
     public static SettlementQueryKey readSettlementQueryKey(FrameReader in) {
         return new SettlementQueryKey(in.readFixed64(), in.readVarint());
     }
 
-    /** A sentence for people. */
+    /** Reads a human-readable message. */
     public static String readText(FrameReader in) {
         return in.readString(MAX_TEXT_BYTES);
     }

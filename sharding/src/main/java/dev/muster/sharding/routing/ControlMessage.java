@@ -5,38 +5,41 @@ import dev.muster.sharding.codec.Envelope;
 import java.util.List;
 import org.apache.pekko.actor.DeadLetterSuppression;
 
-/** What nodes tell each other about the owners of shards. */
+/** The messages that nodes exchange to locate shards and hand them off. */
 public sealed interface ControlMessage extends Envelope {
-    /** The entity type's name. */
+    /** Returns the name of the entity type. */
     String type();
 
-    /** Asks, through the region of the sender, who owns a shard. */
+    /** Requests the owner of a shard. It is routed through Pekko's shard region to the shard's owner actor. */
     record LocateShard(String type, int shard, long attempt, NodeId from) implements ControlMessage {}
 
-    /** The owner answers who asked for it. */
+    /** The owner's reply to {@link LocateShard}. */
     record ShardLocated(String type, int shard, long attempt, NodeId owner, long epoch) implements ControlMessage {}
 
-    /** The owner asks a sender to hold its messages. */
+    /** Sent by the owner to make a sender hold further messages for the shard and flush its streams. */
     record DrainShard(String type, int shard, NodeId owner, long epoch, long round) implements ControlMessage {}
 
-    /** The owner has given the shard up. */
+    /** Sent by the owner to its senders after the shard has stopped. */
     record ShardReleased(String type, int shard, NodeId owner, long epoch) implements ControlMessage {}
 
-    /** The coordinator asks an owner to prepare hand-offs. */
+    /** Sent by the coordinator to make an owner quiesce shards for a hand-off. */
     record PrepareHandOff(String type, List<Integer> shards, long round) implements ControlMessage {
         public PrepareHandOff {
             shards = List.copyOf(shards);
         }
     }
 
-    /** The owner says which shards may be handed off. */
+    /** Sent by the owner to report the shards that are quiesced and can be handed off. */
     record HandOffPrepared(String type, List<Integer> shards, long round) implements ControlMessage {
         public HandOffPrepared {
             shards = List.copyOf(shards);
         }
     }
 
-    /** The owner says which shards, prepared or not, it does not hand off in this round: it serves them again, or somebody has taken them away. */
+    /**
+     * Sent by the owner to withdraw shards from this round, whether or not they were quiesced. Either it serves them
+     * again, or they are being stopped for another reason.
+     */
     record HandOffWithdrawn(String type, List<Integer> shards, long round)
             implements ControlMessage, DeadLetterSuppression {
         public HandOffWithdrawn {

@@ -13,7 +13,7 @@ import dev.muster.sharding.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.routing.ControlMessage.ShardReleased;
 import java.util.List;
 
-/** What nodes tell each other about the owners of shards, as frames. */
+/** Encodes and decodes {@link ControlMessage}s. */
 final class ControlMessageCodec {
     private static final int MAX_SHARDS = 65_536;
 

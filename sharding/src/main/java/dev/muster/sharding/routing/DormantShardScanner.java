@@ -17,14 +17,20 @@ import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotResult;
 
 /**
- * Has the shards of one entity type started that have an agenda. A shard's owner actor starts when somebody wants something of its entities, or when the
- * coordinator has moved it; until then nobody would see what is due, as after a stop of the whole cluster. One of the nodes looks into the shards without
- * an owner actor: when there are other nodes than before, and every twenty seconds.
+ * Starts the dormant shards of one entity type that have a stored wake-up schedule.
+ *
+ * <p>A shard's owner actor starts only when one of its entities receives a request or the coordinator moves the shard.
+ * Until then, as after a full cluster restart, its reminders and outbox messages would not be processed. The node with
+ * the lowest address therefore checks the shards without an owner actor every 20 seconds, and whenever the set of
+ * regions changes.
  */
 final class DormantShardScanner extends AbstractActorWithTimers {
     private static final Duration TICK_INTERVAL = Duration.ofSeconds(2);
     private static final long SCAN_INTERVAL_NANOS = Duration.ofSeconds(20).toNanos();
-    /** So many snapshots are read with each tick, and all in so many ticks. */
+    /**
+     * The number of snapshots read per tick. It is raised if a scan would otherwise take more than
+     * {@link #MAX_TICKS_PER_SCAN} ticks.
+     */
     private static final int MIN_READS_PER_TICK = 64;
 
     private static final int MAX_TICKS_PER_SCAN = 8;
@@ -39,12 +45,12 @@ final class DormantShardScanner extends AbstractActorWithTimers {
         INSTANCE
     }
 
-    /** Nobody knows the owners of shards now. */
+    /** The shard locations are unavailable, so the next tick restarts the scan. */
     private enum LocationQueryFailed {
         INSTANCE
     }
 
-    /** These shards have a host. */
+    /** The locations of the allocated shards, by shard id. */
     private record ShardLocations(Map<String, EntityRegion.ShardLocation> shards) {}
 
     private DormantShardScanner(EntityRegion region) {
@@ -70,11 +76,11 @@ final class DormantShardScanner extends AbstractActorWithTimers {
                 .match(ShardLocations.class, locations -> enqueueDormantShards(locations.shards()))
                 .matchEquals(LocationQueryFailed.INSTANCE, queryFailed -> lastRegionAddresses = Set.of())
                 .match(LoadSnapshotResult.class, this::onSnapshotLoaded)
-                .matchAny(failed -> {}) // the next round tries again
+                .matchAny(failed -> {}) // The next scan retries failed reads.
                 .build();
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // this hears of the outcome
+    @SuppressWarnings("FutureReturnValueIgnored") // the outcome is sent to this actor
     private void advanceScan(Set<Address> regionAddresses) {
         long nowNanos = System.nanoTime();
         if (!regionAddresses.contains(self)

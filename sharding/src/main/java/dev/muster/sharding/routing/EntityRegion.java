@@ -38,7 +38,10 @@ import org.apache.pekko.pattern.Patterns;
 import org.jspecify.annotations.Nullable;
 import scala.concurrent.duration.FiniteDuration;
 
-/** The shards of one entity type, seen from this node. Thread safe. */
+/**
+ * This node's view of one entity type: a {@link ShardRouter} for each shard, and the entities that are hosted here.
+ * Thread safe.
+ */
 public final class EntityRegion implements AskTarget {
     private static final FiniteDuration REGION_STATS_TIMEOUT = FiniteDuration.apply(2, TimeUnit.SECONDS);
     private static final Duration STATS_QUERY_TIMEOUT = Duration.ofSeconds(3);
@@ -59,13 +62,13 @@ public final class EntityRegion implements AskTarget {
     private volatile boolean isRegistered;
 
     /**
-     * Where Pekko has started a shard.
+     * The node on which Pekko has started a shard.
      *
-     * @param hasOwnerActor whether its owner actor runs, which takes a message for it
+     * @param hasOwnerActor whether the shard's owner actor is running; it starts with the first message to the shard
      */
     record ShardLocation(Address address, boolean hasOwnerActor) {}
 
-    /** Nothing is hosted before {@link #start}. */
+    /** Creates the region. It hosts no shards until {@link #start} is called. */
     EntityRegion(ShardingNode node, EntityTypeContext typeContext, ShardingSettings settings) {
         this.node = node;
         this.typeContext = typeContext;
@@ -79,7 +82,10 @@ public final class EntityRegion implements AskTarget {
                 .toList();
     }
 
-    /** Starts hosting the type on this node. Pekko starts only the owner actors of shards; it knows nothing of entities. */
+    /**
+     * Starts hosting the entity type on this node. Pekko starts only the owner actors of shards; Muster manages the
+     * entities itself.
+     */
     void start(ShardingSettings settings) {
         pekkoRegion.complete(PekkoSharding.start(
                 node,
@@ -100,7 +106,7 @@ public final class EntityRegion implements AskTarget {
         }
     }
 
-    /** Whether this node has ever been able to learn who owns a shard. */
+    /** Returns whether this region has ever registered with the coordinator, which it needs to locate shards. */
     public boolean isRegistered() {
         return isRegistered;
     }
@@ -109,7 +115,7 @@ public final class EntityRegion implements AskTarget {
         return node;
     }
 
-    /** Those that live on this node. */
+    /** Returns the entities that are hosted on this node. */
     LocalEntities entities() {
         return entities;
     }
@@ -118,22 +124,21 @@ public final class EntityRegion implements AskTarget {
         return entities.observer();
     }
 
-    /** What the type's entities share. */
     public EntityTypeContext typeContext() {
         return typeContext;
     }
 
-    /** Pekko's region on this node: starts shards. */
+    /** Returns Pekko's shard region actor on this node, which starts shards. */
     ActorRef pekkoRegion() {
         return pekkoRegion.join();
     }
 
-    /** The entities that get the most messages here, hottest first. */
+    /** Returns the local entities that receive the most messages, hottest first. */
     public List<HotEntity> hotEntities() {
         return hotKeys.summarize().hottest();
     }
 
-    /** The entities of this node whose stored messages wait for their answers, first the one that has waited longest. */
+    /** Returns the local entities with unacknowledged outbox messages, the longest-waiting first. */
     public List<UnansweredMessages> unansweredMessages() {
         return routers.stream()
                 .flatMap(router -> router.unansweredMessages().stream())
@@ -142,7 +147,7 @@ public final class EntityRegion implements AskTarget {
                 .toList();
     }
 
-    /** The shards by number. */
+    /** Returns the status of every shard, ordered by shard number. */
     public List<ShardView> shardViews() {
         double[] perSecond = hotKeys.messageRatesByShard();
         return routers.stream()
@@ -150,45 +155,43 @@ public final class EntityRegion implements AskTarget {
                 .toList();
     }
 
-    /** How many messages wait here for an owner. */
+    /** Returns the number of messages that are held on this node until their shard is located. */
     public int heldMessageCount() {
         return typeContext.settings().heldMessages() - heldMessagePermits.availablePermits();
     }
 
-    /** A message goes to an entity of this node. */
+    /** Counts a message to a local entity for hot-key detection. */
     void recordDelivery(String entityId, ShardId shard) {
         hotKeys.record(entityId, shard.number());
     }
 
-    /** Whom requests that are told come back to. */
+    /** Returns the reply target for tells sent from this node. */
     TellRetrier tellRetrier() {
         return tellRetrier;
     }
 
-    /** Has a permit for each further message that may wait for an owner. */
+    /** Returns the semaphore that bounds the number of held messages. */
     Semaphore heldMessagePermits() {
         return heldMessagePermits;
     }
 
-    /** Time has passed for the entities of this node. */
     void tick(long nowNanos) {
         entities.tick(nowNanos);
         hotKeys.tick(nowNanos);
     }
 
-    /** Time has passed: asks again for the owners that messages wait for. */
+    /** Repeats the locate requests that are due, for shards with held messages. */
     void retryLocateRequests(long nowNanos) {
         if (heldMessageCount() > 0) {
             routers.forEach(router -> router.tick(nowNanos));
         }
     }
 
-    /** The way to the shard of an entity. */
+    /** Returns the router of the entity's shard. */
     ShardRouter router(String entityId) {
         return router(extractor.shardOf(entityId));
     }
 
-    /** The way to a shard. */
     ShardRouter router(ShardId shard) {
         return routers.get(shard.number());
     }
@@ -232,10 +235,13 @@ public final class EntityRegion implements AskTarget {
         return "it was sent to " + sentTo.address() + ", which " + nodeStatus;
     }
 
-    /** Which node hosts the shard of an entity now; none when no node does. */
+    /**
+     * Returns the address of the node that currently hosts the entity's shard, or empty if the shard is not allocated.
+     */
     public CompletionStage<Optional<String>> ownerOf(String id) {
         NodeId knownOwner = router(id).owner();
-        if (knownOwner != null && node.lease().isValid()) { // else the others may have moved it
+        if (knownOwner != null
+                && node.lease().isValid()) { // Without a lease, the other members may have moved the shard.
             return CompletableFuture.completedFuture(Optional.of(knownOwner.address()));
         }
         String shard = extractor.shardOf(id).toString();
@@ -244,12 +250,11 @@ public final class EntityRegion implements AskTarget {
                         .map(location -> ConsistentHashAllocation.hostAndPort(location.address())));
     }
 
-    /** How many shards this node hosts now. */
     public int localShardCount() {
         return (int) routers.stream().filter(ShardRouter::isHosted).count();
     }
 
-    /** The owner of each shard. Who asks while a query is under way shares its answer, so that a thousand ask once. */
+    /** Queries the cluster for the location of every shard. Concurrent callers share one query. */
     CompletableFuture<Map<String, ShardLocation>> queryShardLocations() {
         CompletableFuture<Map<String, ShardLocation>> query = new CompletableFuture<>();
         CompletableFuture<Map<String, ShardLocation>> present = pendingLocationQuery.compareAndExchange(null, query);
@@ -269,7 +274,7 @@ public final class EntityRegion implements AskTarget {
         return query.copy();
     }
 
-    /** Pekko says nothing at all when one node does not answer in time, or nobody coordinates yet. */
+    /** Pekko returns empty statistics if any node does not reply in time, or if there is no coordinator yet. */
     private static Map<String, ShardLocation> locationsByShard(ShardRegion.ClusterShardingStats stats) {
         if (stats.getRegions().isEmpty()) {
             throw new IllegalStateException("Failed to determine the shard owners: a node did not reply in time");

@@ -22,8 +22,11 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /**
- * Envelopes as frames of the membership module. A frame that is cut, too long, of another version
- * or of an unknown kind is counted, and refused as not serializable, which drops the message and nothing else.
+ * The Pekko serializer for sharding's network messages and stored records. It is registered in {@code reference.conf}
+ * as {@code muster-sharding}; applications do not call it.
+ *
+ * <p>It uses the frame format of the membership module. A frame that is truncated, too long, or of an unknown version
+ * or kind is counted and rejected with {@link NotSerializableException}, which drops only that message.
  */
 public final class EnvelopeSerializer extends SerializerWithStringManifest {
     private static final int IDENTIFIER = 1_771_001;
@@ -31,7 +34,7 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
 
     private final ShardingStats counters;
 
-    /** Called by Pekko. */
+    /** Called by Pekko through reflection. */
     public EnvelopeSerializer(ExtendedActorSystem system) {
         this(ShardingStats.of(system));
     }

@@ -14,14 +14,16 @@ import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
 import org.apache.pekko.cluster.MemberStatus;
 
 /**
- * Keeps a leaving node there until the other members have seen that it is exiting. Pekko's coordinator writes where shards are to every member
- * of a small cluster but those that it knows to be exiting. One that is gone never answers, and no shard gets an owner before that write
- * has timed out.
+ * Delays the shutdown of a leaving node until the other members have seen its Exiting status.
+ *
+ * <p>In a small cluster, Pekko's coordinator writes shard allocations to every member that it does not see as exiting.
+ * A member that has already stopped never acknowledges the write, and no shard can be allocated until the write times
+ * out.
  */
 final class ExitConvergenceWaiter {
     private static final Duration MAX_WAIT = Duration.ofSeconds(2);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
-    /** For writes that were on their way when their sender saw it. */
+    /** Extra time to acknowledge writes that were sent before their sender saw the Exiting status. */
     private static final Duration IN_FLIGHT_WRITE_DELAY = Duration.ofMillis(50);
 
     private final ActorSystem system;
@@ -34,7 +36,7 @@ final class ExitConvergenceWaiter {
         this.cluster = Cluster.get(system);
     }
 
-    /** Makes the end of {@code system} wait for it, but not for long. */
+    /** Adds the wait, which is bounded by {@link #MAX_WAIT}, to the coordinated shutdown of {@code system}. */
     static void addShutdownTask(ActorSystem system) {
         CoordinatedShutdown.get(system)
                 .addTask(

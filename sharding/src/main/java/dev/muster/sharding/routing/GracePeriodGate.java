@@ -5,26 +5,26 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells when everybody who may have seen an earlier state has left: the grace period of read-copy update, with two counted phases as in
- * McKenney's sleepable variant. Lock-free; senders pay one atomic step to enter and one to leave.
+ * Runs a callback once every thread that may have seen an earlier state has left a critical section. This is the grace
+ * period of read-copy-update (RCU), with two counted phases as in McKenney's sleepable RCU. It is lock-free: a sender
+ * needs one atomic operation to enter and one to exit.
  *
  * <pre>
- *   word:  phase (1 bit) | period under way (1 bit) | inside in phase 1 (31 bits) | inside in phase 0 (31 bits)
- *
- *   no period --claim, take the waiting calls--&gt; claimed --flip the phase--&gt; draining the old phase --its count is 0--&gt; no period
- *                                                                                                run the calls that were taken
+ * state:  phase (1 bit) | period active (1 bit) | threads in phase 1 (31 bits) | threads in phase 0 (31 bits)
+ * idle --claim, take pending callbacks--&gt; claimed --flip phase--&gt; draining --old count is 0, run callbacks--&gt; idle
  * </pre>
  *
- * <p>Why a call that is run may rely on it. A writer changes a volatile and then calls {@link #afterGracePeriod}; a sender enters and then reads
- * the volatile. All steps on the word are atomic read-modify-writes, so they have one order, and each happens before the next. The
- * writer's call was taken before the flip of its period. A sender who entered after that flip has therefore seen the writer's change.
- * One who entered before it is counted in the old phase, or had left; nobody can enter the old phase after the flip; and the call runs
- * after the step that brought the old count to 0, hence after all that the sender did inside. The phase that becomes current is empty at
- * the flip, because the period before drained it.
+ * <p>Safety: a writer changes a volatile field and then calls {@link #afterGracePeriod}; a sender enters and then reads
+ * that field. All updates of the state are atomic read-modify-writes, so they are totally ordered and each happens
+ * before the next. The writer's callback is taken before the phase flips, so a sender that enters after the flip sees
+ * the change. A sender that entered before the flip has either left or is counted in the old phase, which no thread can
+ * enter anymore. The callback runs after the update that brings the old count to 0, and thus after everything that
+ * sender did inside. The new phase is empty at the flip, because the previous period drained it.
  *
- * <p>A call made while a period is under way waits for the next one: whoever is in the current phase was let in during that period and
- * may not have seen the change. No call is left behind: it is put on the list before the word is looked at, and whoever ends a period
- * looks at the list after the word says so. Calls run before their period ends, so one after another, in the order of their making.
+ * <p>A callback registered during an active period waits for the next period, because threads in the current phase may
+ * have entered before the change. No callback is lost: it is added to the list before the state is read, and the thread
+ * that ends a period checks the list after clearing the active bit. Callbacks run before their period ends, so they run
+ * one at a time, in registration order.
  */
 public final class GracePeriodGate {
     private static final int COUNT_BITS = 31;
@@ -34,12 +34,18 @@ public final class GracePeriodGate {
 
     private final AtomicLong state = new AtomicLong();
     private final AtomicReference<@Nullable CallbackNode> pendingCallbacks = new AtomicReference<>();
-    /** The calls of the period under way; handed from who claimed it to who ends it by their steps on the word. */
+    /**
+     * The callbacks of the active period. The atomic updates of the state publish them from the thread that starts the
+     * period to the one that ends it.
+     */
     private @Nullable CallbackNode activeCallbacks;
 
     private record CallbackNode(Runnable callback, @Nullable CallbackNode link) {}
 
-    /** Goes in. The ticket is for {@link #exit}, once. At most 2<sup>31</sup> - 1 may be inside. */
+    /**
+     * Enters the gate and returns a ticket, which must be passed to {@link #exit} exactly once. At most 2<sup>31</sup>
+     * - 1 callers may be inside.
+     */
     public int enter() {
         while (true) {
             long currentState = state.get();
@@ -50,7 +56,7 @@ public final class GracePeriodGate {
         }
     }
 
-    /** Leaves. May run what others waited for, in this thread. */
+    /** Leaves the gate. If this ends a grace period, its callbacks run on the calling thread. */
     public void exit(int ticket) {
         long currentState = state.addAndGet(-countUnit(ticket));
         if (isDrained(currentState, ticket)) {
@@ -59,8 +65,8 @@ public final class GracePeriodGate {
     }
 
     /**
-     * Runs a call once everybody who is inside now has left: in this thread if nobody is, else in the thread of whoever leaves last. The
-     * call must be short, and must not throw.
+     * Runs the callback once all threads that are currently inside have left: on the calling thread if there are none,
+     * and otherwise on the last thread to leave. The callback must be short and must not throw.
      */
     public void afterGracePeriod(Runnable callback) {
         CallbackNode link;
@@ -70,7 +76,10 @@ public final class GracePeriodGate {
         startPeriodIfNeeded();
     }
 
-    /** Begins a period for the waiting calls, unless there are none or one is under way, whose end will look again. */
+    /**
+     * Starts a grace period for the pending callbacks. If a period is already active, the thread that ends it calls
+     * this again.
+     */
     private void startPeriodIfNeeded() {
         while (pendingCallbacks.get() != null) {
             long currentState = state.get();
@@ -103,7 +112,7 @@ public final class GracePeriodGate {
         }
     }
 
-    /** The earliest call first. */
+    /** Reverses the list, so that the oldest callback runs first. */
     private static void runInOrder(@Nullable CallbackNode callbacks) {
         CallbackNode ordered = null;
         for (CallbackNode next = callbacks; next != null; next = next.link()) {
@@ -114,12 +123,12 @@ public final class GracePeriodGate {
         }
     }
 
-    /** Adding the highest bit flips it, and its carry is lost. */
+    /** Adding the highest bit flips it, because the carry is discarded. */
     private long flipPhase() {
         return state.addAndGet(PHASE_BIT);
     }
 
-    /** Whether a period is under way that has flipped away from this phase, and the phase is empty. */
+    /** Returns whether an active period has flipped away from this phase and no thread remains in it. */
     private static boolean isDrained(long currentState, int phase) {
         return (currentState & PERIOD_ACTIVE_BIT) != 0
                 && phaseOf(currentState) != phase

@@ -12,9 +12,12 @@ import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.pattern.Patterns;
 
-/** What a node does for its callers and its shards before Pekko takes these away. A node that was downed can do none of it. Thread safe. */
+/**
+ * The shutdown tasks of a leaving node: it waits for its pending asks and quiesces its shards before Pekko stops them.
+ * A downed node skips both. Thread safe.
+ */
 final class GracefulLeave {
-    /** An entity may answer much later, or never. */
+    /** Bounds the wait, because an entity may reply much later or never. */
     private static final Duration PENDING_ASKS_TIMEOUT = Duration.ofSeconds(2);
 
     private static final Set<MemberStatus> CLUSTER_SHUTDOWN_STATUSES =
@@ -34,12 +37,12 @@ final class GracefulLeave {
         shutdown.addTask(CoordinatedShutdown.PhaseBeforeClusterShutdown(), "muster-hand-off", this::startHandOff);
     }
 
-    /** Whether this node hands all its shards to others. */
+    /** Returns whether this node has started to hand off all its shards to other members. */
     boolean isHandingOff() {
         return isHandingOff;
     }
 
-    /** Whether no shard is to serve here any more. */
+    /** Returns whether all shards on this node, including newly started ones, must stop serving. */
     boolean isQuiescing() {
         return isQuiescing;
     }
@@ -55,8 +58,9 @@ final class GracefulLeave {
     }
 
     /**
-     * Shards serve until the coordinator takes them away. Those that it has not taken after a while are brought to rest, as Pekko will soon stop them
-     * without a word. It does so at once when the whole cluster shuts down.
+     * Shards keep serving until the coordinator moves them. Those that remain after a delay are quiesced, because Pekko
+     * will soon stop them without notice. If the whole cluster is shutting down, Pekko does that immediately, so there
+     * is no delay.
      */
     private CompletionStage<Done> startHandOff() {
         Cluster cluster = Cluster.get(node.system());

@@ -21,11 +21,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The coordinator's side of prepared hand-offs of one entity type: asks the owners to bring shards to rest, and names those that
- * are, within {@link #ROUND_TIMEOUT}. One round at a time. Thread safe.
+ * The coordinator's side of the hand-off protocol for one entity type. It asks the owners to quiesce shards, and
+ * returns the shards that quiesce within {@link #ROUND_TIMEOUT}. Only one round runs at a time. Thread safe.
  */
 final class HandOffCoordinator {
-    /** Longer than an owner takes to give a hand-off up. */
+    /** Longer than the time after which an owner abandons a hand-off. */
     static final Duration ROUND_TIMEOUT = ShardingNode.HAND_OFF_PREPARE_TIMEOUT.plusSeconds(1);
 
     private final String typeName;
@@ -34,7 +34,7 @@ final class HandOffCoordinator {
     private long round;
     private @Nullable Round currentRound;
 
-    /** A round: what is still awaited, and what is at rest already. */
+    /** One round of preparation, with the shards that are still pending and those already quiesced. */
     private static final class Round {
         private final long number;
         private final long startNanos = System.nanoTime();
@@ -49,7 +49,10 @@ final class HandOffCoordinator {
             byOwner.values().forEach(pending::addAll);
         }
 
-        /** What is at rest; nothing when this node has stood still for so long that the owners may serve it again. */
+        /**
+         * Returns the quiesced shards, or none if this node stalled for so long that the owners may have resumed
+         * serving them.
+         */
         Collection<ShardId> shardsToMove() {
             boolean isLate = System.nanoTime() - startNanos > ShardingNode.HAND_OFF_STOP_TIMEOUT.toNanos();
             return isLate ? List.of() : quiesced;
@@ -57,10 +60,10 @@ final class HandOffCoordinator {
     }
 
     /**
-     * Those of an entity type.
+     * Creates the hand-off coordinator of an entity type.
      *
-     * @param executor ends rounds whose time is up
-     * @param sendToOwner tells the owner at an address, if it is a member
+     * @param executor runs the round timeouts
+     * @param sendToOwner sends a request to the owner at an address, if that node is a member
      */
     HandOffCoordinator(String typeName, Executor executor, BiConsumer<String, PrepareHandOff> sendToOwner) {
         this.typeName = typeName;
@@ -71,8 +74,8 @@ final class HandOffCoordinator {
     /**
      * Prepares the hand-off of shards.
      *
-     * @param byOwner the shards to move, by the address of the node that hosts them
-     * @return those of them that are at rest in time; the others stay where they are, and so do all while a round is under way
+     * @param byOwner the shards to move, grouped by the address of their current owner
+     * @return the shards that quiesced in time; the others stay where they are. Empty if another round is in progress
      */
     synchronized CompletionStage<Collection<ShardId>> prepare(Map<String, SortedSet<ShardId>> byOwner) {
         if (currentRound != null) {
@@ -89,7 +92,6 @@ final class HandOffCoordinator {
         return started.done;
     }
 
-    /** An owner says that shards are at rest. */
     void onPrepared(HandOffPrepared message) {
         updateRound(message.round(), round -> {
             for (int number : message.shards()) {
@@ -101,13 +103,16 @@ final class HandOffCoordinator {
         });
     }
 
-    /** An owner does not hand shards off after all; whoever has them now would not be prepared. */
+    /**
+     * Excludes the shards that an owner has withdrawn. Their current owner, whichever node that is, has not quiesced
+     * them.
+     */
     void onWithdrawn(HandOffWithdrawn message) {
         List<ShardId> shards = message.shards().stream().map(ShardId::new).toList();
         updateRound(message.round(), round -> excludeShards(round, shards));
     }
 
-    /** A member was removed: what it owned goes to others. */
+    /** Excludes the shards of a removed member, because they will be reallocated anyway. */
     void onMemberRemoved(NodeId node) {
         updateRound(round -> excludeShards(round, round.byOwner.getOrDefault(node.address(), new TreeSet<>())));
     }
@@ -117,7 +122,7 @@ final class HandOffCoordinator {
         round.quiesced.removeAll(shards);
     }
 
-    /** What an owner says of a round counts for that round only. */
+    /** Applies the update only if it refers to the current round. */
     private void updateRound(long number, Consumer<Round> update) {
         updateRound(round -> {
             if (round.number == number) {

@@ -9,10 +9,10 @@ import dev.muster.sharding.request.RetryingAsk;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
-/** Asks an entity under a key. Thread safe. */
+/** Asks an entity with an idempotency key, and retries transient failures. Thread safe. */
 record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityRegion region, IdempotencyKey key)
         implements OnceRef<E> {
-    /** Long enough for a node to be replaced. */
+    /** Long enough for the cluster to fail over from a crashed node. */
     private static final Duration MIN_DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
     IdempotentRef {

@@ -12,31 +12,34 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The owner's side of one hosted shard, from when it starts on this node until it has stopped here.
+ * The owner's state machine for one shard, from the time the shard starts on this node until it stops here.
  *
  * <pre>
- *              handOff                 all flushed             stops, stopped
- *   SERVING --------------&gt; CLOSING -----------------&gt; QUIET ----------------&gt; STOPPED
- *    ^  asked: Located Drain to each       Quiet        |       Released to each
- *    |                        |                         |
- *    +------------------------+- tick, gone: Reopen            (stops() and stopped() are heeded in every state)
+ *           prepareHandOff            all flushed            markStopping, onStopped
+ * SERVING ----------------&gt; DRAINING ------------&gt; QUIESCED -----------------------&gt; STOPPED
+ *    ^    Drain to senders     |       Quiesced       |       Released to senders
+ *    |                         |                      |
+ *    +-------------------------+----------------------+  timeout, coordinator removed: Reopen
  * </pre>
  *
- * <p>Inputs are above the arrows, and the {@link OwnershipOutput} of each is below. What each wait is for:
+ * <p>Inputs are above the arrows and {@link OwnershipOutput}s below them. {@link #markStopping} and {@link #onStopped}
+ * apply in every state. Locate requests are answered only while serving. There are three waits:
  *
  * <ul>
- *   <li><b>The first lease</b>: a node that joins may get shards before it may act for their entities. It would refuse what it was sent until then,
- *       so questions are answered once it has its lease.
- *   <li><b>CLOSING</b>: a node that got {@code ShardLocated} may have messages on its streams. A {@code Flushed} behind them on each stream shows
- *       that they are in the mailboxes of their entities. The node itself has no stream: its messages are there when its grace period is over, so one
- *       {@code Flushed} stands for all.
- *   <li><b>QUIET</b>: Pekko's coordinator begins when it sees fit. Until it has stopped the shard, no question is answered.
+ *   <li><b>The first lease</b>: a joining node may be allocated shards before it may act for their entities. It would
+ *       reject their requests, so it answers locate requests only once it holds its node lease.
+ *   <li><b>DRAINING</b>: a node that received {@code ShardLocated} may have messages in flight. A flush marker behind
+ *       them on each stream proves that they have reached the entities' mailboxes. Local messages use no stream and
+ *       have arrived when the grace period ends, so one flush covers them all.
+ *   <li><b>QUIESCED</b>: the shard waits for Pekko's coordinator to stop it.
  * </ul>
  *
- * <p>A hand-off is given up when it takes longer than {@link Timeouts} allows, or when the coordinator that asked for it is gone: the shard stays and
- * serves. The epoch stays too, for it is on frames that are under way; the round tells a late {@code Flushed} of the first try from one of the
- * second. When the node leaves the cluster, nothing is given up, as the shard is taken away in any case, and what was sent to it meanwhile would be
- * lost. Not thread safe: the shard's owner actor owns it.
+ * <p>A hand-off is abandoned when it exceeds its {@link Timeouts} or when the coordinator that requested it is removed,
+ * and the shard resumes serving. The epoch stays the same, because frames in flight carry it; the round number
+ * distinguishes a late flush of an earlier attempt. A node that is leaving the cluster never abandons a hand-off,
+ * because the shard will stop in any case and messages sent to it in the meantime would be lost.
+ *
+ * <p>Not thread safe; it is confined to the shard's owner actor.
  */
 @Pure
 public final class OwnershipEpoch {
@@ -48,13 +51,13 @@ public final class OwnershipEpoch {
     }
 
     /**
-     * How long a hand-off may take.
+     * The timeouts of a hand-off.
      *
-     * @param prepareNanos until the shard is at rest; its senders wait all the time
-     * @param stopNanos from then until it has stopped; long, as a shard that serves again too soon may lose what Pekko drops
+     * @param prepareNanos the time allowed for quiescing the shard, during which its senders hold their messages
+     * @param stopNanos the time allowed from then until the shard stops. It is long, because a shard that resumes too
+     *     early may lose messages that Pekko drops
      */
     public record Timeouts(long prepareNanos, long stopNanos) {
-        /** Checks that both are positive. */
         public Timeouts {
             if (prepareNanos <= 0 || stopNanos <= 0) {
                 throw new IllegalArgumentException(
@@ -68,12 +71,12 @@ public final class OwnershipEpoch {
     private final int streamCount;
     private final Timeouts timeouts;
     private final Set<NodeId> senders = new TreeSet<>();
-    /** Who asked before the first lease, and the attempt. */
+    /** The nodes that sent a locate request before the first lease, each with its attempt number. */
     private final SortedMap<NodeId, Long> locatesBeforeLease = new TreeMap<>();
 
     private final SortedMap<NodeId, Integer> unflushedStreams = new TreeMap<>();
     private State state = State.SERVING;
-    /** Who wants the hand-off that is under way. */
+    /** The node that requested the current hand-off. */
     private @Nullable NodeId coordinator;
 
     private boolean hasLease;
@@ -82,12 +85,12 @@ public final class OwnershipEpoch {
     private long deadlineNanos;
 
     /**
-     * An ownership epoch that serves once the node has a lease.
+     * Creates an ownership epoch that starts serving once the node holds a lease.
      *
      * @param self this node, whose own messages use no stream
-     * @param epoch a number that no other ownership epoch of this shard has on this node
-     * @param streamCount the number of streams from each other node, 1 to 31
-     * @param timeouts how long to prepare a hand-off, and then how long to wait for the stop
+     * @param epoch a number that is unique among the ownership epochs of this shard on this node
+     * @param streamCount the number of streams from each other node, from 1 to 31
+     * @param timeouts how long to prepare a hand-off, and how long to wait for the stop afterward
      */
     public OwnershipEpoch(NodeId self, long epoch, int streamCount, Timeouts timeouts) {
         if (streamCount < 1 || streamCount >= Integer.SIZE) {
@@ -99,12 +102,12 @@ public final class OwnershipEpoch {
         this.timeouts = timeouts;
     }
 
-    /** The number that frames under this ownership epoch carry. */
+    /** Returns the number that identifies this ownership epoch in frames. */
     public long epoch() {
         return epoch;
     }
 
-    /** This node has a lease, and may have had it before the shard started. */
+    /** Answers the deferred locate requests. The lease may have been granted before the shard started. */
     public List<OwnershipOutput> onLeaseGranted() {
         hasLease = true;
         List<OwnershipOutput> outputs = new ArrayList<>();
@@ -113,12 +116,15 @@ public final class OwnershipEpoch {
         return outputs;
     }
 
-    /** The shard will be taken away in any case: no question is answered any more, and no hand-off given up. */
+    /**
+     * Records that the shard will stop in any case. From now on, locate requests are ignored and hand-offs are never
+     * abandoned.
+     */
     public void markLeaving() {
         isLeaving = true;
     }
 
-    /** A node asks who owns the shard. While it closes there is no answer; the node asks again. */
+    /** Handles a request for the shard's owner. During a hand-off there is no reply, and the requester retries. */
     public List<OwnershipOutput> onLocateRequest(NodeId from, long attempt) {
         if (!hasLease) {
             locatesBeforeLease.put(from, attempt);
@@ -132,10 +138,11 @@ public final class OwnershipEpoch {
     }
 
     /**
-     * Begins to prepare a hand-off, unless that is under way; says again that it is prepared when it is.
+     * Starts draining the senders, unless a hand-off is already in progress. If the shard is already quiesced, reports
+     * that again.
      *
-     * @param requester who asks for it, without whom it is given up
-     * @param members every node of the membership's view, whatever its status; another cannot answer and is not waited for
+     * @param requester the coordinator's node; the hand-off is abandoned if it is removed
+     * @param members all members, whatever their status; other nodes cannot reply and are not waited for
      */
     public List<OwnershipOutput> prepareHandOff(NodeId requester, Collection<NodeId> members, long nowNanos) {
         coordinator = requester;
@@ -155,7 +162,7 @@ public final class OwnershipEpoch {
         return outputs;
     }
 
-    /** A node's {@code Flushed} has arrived at the end of a stream, behind all that it had sent on it. */
+    /** Handles a flush marker, which arrives behind all messages that the node sent to the shard on that stream. */
     public List<OwnershipOutput> onFlushed(NodeId from, int stream, long flushedRound, long nowNanos) {
         if (stream < 0 || stream >= streamCount) {
             throw new IllegalArgumentException("stream must be between 0 and " + (streamCount - 1) + ", was " + stream);
@@ -169,7 +176,7 @@ public final class OwnershipEpoch {
         return outputs;
     }
 
-    /** A member was removed: what it has on its streams does not arrive. */
+    /** Stops waiting for a removed member, whose in-flight messages will never arrive. */
     public List<OwnershipOutput> onMemberRemoved(NodeId node, long nowNanos) {
         senders.remove(node);
         locatesBeforeLease.remove(node);
@@ -182,7 +189,6 @@ public final class OwnershipEpoch {
         return outputs;
     }
 
-    /** Time has passed. */
     public List<OwnershipOutput> tick(long nowNanos) {
         return nowNanos - deadlineNanos < 0 ? List.of() : abandonHandOff();
     }
@@ -198,18 +204,22 @@ public final class OwnershipEpoch {
         return List.of(new OwnershipOutput.Reopen(unfinished));
     }
 
-    /** The nodes whose messages may still be on their way, in order; none while no hand-off closes. */
+    /**
+     * Returns the nodes whose messages may still be in flight, sorted. The list is empty unless the shard is draining.
+     */
     public List<NodeId> unflushedSenders() {
         return List.copyOf(unflushedStreams.keySet());
     }
 
-    /** The shard is to stop here, prepared or not: no question is answered any more. */
+    /**
+     * Records that the shard is stopping, with or without a prepared hand-off. Locate requests are ignored from now on.
+     */
     public void markStopping() {
         state = State.STOPPED;
         unflushedStreams.clear();
     }
 
-    /** The shard has stopped here, whether {@link #markStopping} was called before or not. */
+    /** Notifies the senders that the shard has stopped. {@link #markStopping} need not have been called. */
     public List<OwnershipOutput> onStopped() {
         markStopping();
         List<OwnershipOutput> outputs = new ArrayList<>();
@@ -226,7 +236,7 @@ public final class OwnershipEpoch {
         }
     }
 
-    /** The streams still open, or null when there are none: the entry goes. */
+    /** Returns the bit mask of the streams that remain unflushed, or null to remove the map entry if there are none. */
     @SuppressWarnings("NullAway") // computeIfPresent removes the entry for null
     private Integer clearStreamBit(int stream, NodeId node, int streamMask) {
         int remainingMask = node.equals(self) ? 0 : streamMask & ~(1 << stream);

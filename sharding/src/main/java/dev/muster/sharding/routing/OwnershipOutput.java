@@ -4,14 +4,14 @@ import dev.muster.membership.NodeId;
 import java.util.List;
 
 /**
- * What an ownership epoch wants done by the owner actor. The messages that {@link Located}, {@link Drain} and {@link Released} ask for must reach a
- * node in the order in which these come out.
+ * An action that an {@link OwnershipEpoch} returns for the owner actor to perform. The messages for {@link Located},
+ * {@link Drain} and {@link Released} must reach each node in the order of the outputs.
  */
 public sealed interface OwnershipOutput {
     /** Calls the handler's method for this kind of output. */
     void dispatchTo(Handler handler);
 
-    /** Answer a node's question with {@link ControlMessage.ShardLocated}: this node owns the shard. */
+    /** Reply to a locate request with {@link ControlMessage.ShardLocated}, which names this node as the owner. */
     record Located(NodeId to, long attempt, long epoch) implements OwnershipOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -19,7 +19,10 @@ public sealed interface OwnershipOutput {
         }
     }
 
-    /** Send a node {@link ControlMessage.DrainShard}: it is to hold its messages to the shard, and to flush its streams. */
+    /**
+     * Send {@link ControlMessage.DrainShard} to a node, so that it holds its messages for the shard and flushes its
+     * streams.
+     */
     record Drain(NodeId to, long epoch, long round) implements OwnershipOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -27,7 +30,7 @@ public sealed interface OwnershipOutput {
         }
     }
 
-    /** Every message there will be is in a mailbox or held by its sender: the shard may be stopped. */
+    /** Report that the shard can be stopped: every message is either in a mailbox or held by its sender. */
     record Quiesced() implements OwnershipOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -36,12 +39,11 @@ public sealed interface OwnershipOutput {
     }
 
     /**
-     * The hand-off is given up and questions are answered again: tell who began it.
+     * Report to the requester that the hand-off was abandoned and the shard is serving again.
      *
-     * @param unflushedSenders the nodes it was waiting for, in order
+     * @param unflushedSenders the nodes that had not flushed their streams, sorted
      */
     record Reopen(List<NodeId> unflushedSenders) implements OwnershipOutput {
-        /** Copies the list. */
         public Reopen {
             unflushedSenders = List.copyOf(unflushedSenders);
         }
@@ -52,7 +54,7 @@ public sealed interface OwnershipOutput {
         }
     }
 
-    /** Send a node {@link ControlMessage.ShardReleased}: the shard has stopped here, so it has to ask anew. */
+    /** Send {@link ControlMessage.ShardReleased} to a node, so that it locates the stopped shard again. */
     record Released(NodeId to, long epoch) implements OwnershipOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -60,7 +62,7 @@ public sealed interface OwnershipOutput {
         }
     }
 
-    /** One method per kind of output, so a handler that forgets one does not compile. */
+    /** Has one method per kind of output, so the compiler checks that all are handled. */
     interface Handler {
         void onLocated(Located output);
 

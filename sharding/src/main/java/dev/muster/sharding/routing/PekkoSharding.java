@@ -18,7 +18,10 @@ import org.apache.pekko.actor.Props;
 import org.apache.pekko.cluster.sharding.ClusterSharding;
 import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
 
-/** Pekko's part of an entity type on one node: a region, which starts shards, and the type's coordinator while this node is the oldest member. */
+/**
+ * Starts Pekko Cluster Sharding for one entity type on this node: the region, which starts shards, and the coordinator
+ * singleton, which runs on the oldest member.
+ */
 final class PekkoSharding {
     private static final Duration MIN_JOURNAL_TIMEOUT = Duration.ofSeconds(5);
     private static final List<String> STATE_TIMEOUT_KEYS =
@@ -27,9 +30,9 @@ final class PekkoSharding {
     private PekkoSharding() {}
 
     /**
-     * Starts both, and returns the region.
+     * Starts the coordinator singleton and the region, and returns the region.
      *
-     * @param ownerProps makes the owner actor of each shard that is placed on this node
+     * @param ownerProps creates the owner actor of each shard that is allocated to this node
      */
     static ActorRef start(
             ShardingNode node, String typeName, Remember remember, Props ownerProps, ShardingSettings settings) {
@@ -49,7 +52,10 @@ final class PekkoSharding {
         return CoordinatorSingleton.startWithRegion(region, system, typeName, pekkoSettings, allocation);
     }
 
-    /** Where entities are remembered, Pekko takes the timeouts of its coordinator for the journal, too, and stops a shard after one. */
+    /**
+     * With remembered entities, Pekko also applies its coordinator's state timeouts to the journal and stops a shard
+     * when one expires, so they are raised to a minimum.
+     */
     static Config shardingConfig(Config baseConfig, Remember remember) {
         boolean remembers = remember == Remember.ENTITIES;
         Map<String, Object> overrides = new TreeMap<>(Map.of(

@@ -8,7 +8,10 @@ import org.apache.pekko.actor.Props;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.sharding.ShardRegion;
 
-/** Waits until the coordinator of an entity type knows this node's region, says so once, and ends. Before that, nobody here learns who owns a shard. */
+/**
+ * Polls until this node's region has registered with the coordinator of its entity type, then runs a callback and
+ * stops. Until then, this node cannot locate shards.
+ */
 final class RegistrationActor extends AbstractActorWithTimers {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
@@ -42,7 +45,7 @@ final class RegistrationActor extends AbstractActorWithTimers {
                 .build();
     }
 
-    /** The region itself answers that there are none, as long as it knows no coordinator. */
+    /** The region replies with an empty set until it has found the coordinator. */
     private void onCurrentRegions(ShardRegion.CurrentRegions currentRegions) {
         if (currentRegions.getRegions().contains(self)) {
             onRegistered.run();

@@ -2,12 +2,15 @@ package dev.muster.sharding.routing;
 
 import dev.muster.membership.NodeId;
 
-/** What a route wants done by its {@link ShardRouter}, in this order and before that path's lock is given back. */
+/**
+ * An action that a {@link ShardRoute} returns. Its {@link ShardRouter} performs the actions in order, before releasing
+ * its lock.
+ */
 public sealed interface RouteOutput {
     /** Calls the handler's method for this kind of output. */
     void dispatchTo(Handler handler);
 
-    /** Ask who owns the shard: send the question to the shard's owner actor through this node's region. */
+    /** Send a locate request to the shard's owner actor through this node's region. */
     record Locate(long attempt) implements RouteOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -15,7 +18,7 @@ public sealed interface RouteOutput {
         }
     }
 
-    /** Hand what is held to the owner, in order; only then let senders through. */
+    /** Send the held messages to the owner in order, and only then let senders use the route directly. */
     record Open(NodeId owner, long epoch) implements RouteOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -23,7 +26,10 @@ public sealed interface RouteOutput {
         }
     }
 
-    /** Hold from now on; only then begin a grace period, and call {@link ShardRoute#onGracePeriodElapsed} with the turn when it is over. */
+    /**
+     * Start holding messages, then start a grace period, and call {@link ShardRoute#onGracePeriodElapsed} with the id
+     * when it has elapsed.
+     */
     record Close(long gracePeriodId) implements RouteOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -31,7 +37,7 @@ public sealed interface RouteOutput {
         }
     }
 
-    /** Tell the owner, on every stream that leads to it, that this is the last it gets under this epoch. */
+    /** Send a flush marker on every stream to the owner, to signal that no more messages follow in this epoch. */
     record Flush(NodeId owner, long epoch, long round) implements RouteOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -39,7 +45,7 @@ public sealed interface RouteOutput {
         }
     }
 
-    /** One method per kind of output, so a handler that forgets one does not compile. */
+    /** Has one method per kind of output, so the compiler checks that all are handled. */
     interface Handler {
         void sendLocateRequest(Locate output);
 

@@ -21,8 +21,9 @@ import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
 
 /**
- * Hands on what other nodes say about shards, and what the cluster says about its members, to the parts of this node that it concerns. One per node,
- * at a path that the others know. Decides nothing: routes and ownership epochs do.
+ * Dispatches shard control messages and membership events to the routers and hand-off coordinators of this node. Each
+ * node has one, at a well-known actor path. The protocol decisions are made by {@link ShardRoute} and
+ * {@link OwnershipEpoch}.
  */
 final class ShardControlActor extends AbstractActorWithTimers {
     static final String NAME = "muster-sharding";
@@ -31,7 +32,10 @@ final class ShardControlActor extends AbstractActorWithTimers {
 
     private final ShardingNode node;
 
-    /** Everybody who sent by a route before it was shut has left the gate. Whoever notices may hold a lock, so it only sends this. */
+    /**
+     * Signals that all senders that used a route before it closed have left the gate. The thread that detects this may
+     * hold a lock, so it only sends this message.
+     */
     record GracePeriodElapsed(ShardRouter router, long gracePeriodId) implements NoSerializationVerificationNeeded {}
 
     private enum Timer implements NoSerializationVerificationNeeded {
@@ -97,7 +101,7 @@ final class ShardControlActor extends AbstractActorWithTimers {
                 .build();
     }
 
-    /** A node that is no member any more gets no answer. */
+    /** Ignores requests from nodes that are no longer members. */
     private void onPrepareHandOff(PrepareHandOff request) {
         node.memberOf(getSender()).ifPresent(coordinator -> {
             ShardOwnerActor.Prepare prepare = new ShardOwnerActor.Prepare(coordinator, request.round(), getSender());

@@ -5,16 +5,17 @@ import dev.muster.sharding.routing.ControlMessage.LocateShard;
 import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.jspecify.annotations.Nullable;
 
-/** Tells Pekko which shard a message is for. Pekko knows one entity of each: its owner actor, which has the shard's number as its id. */
+/**
+ * Maps messages to shards for Pekko Cluster Sharding. From Pekko's point of view each shard has a single entity, the
+ * owner actor, whose id is the shard number.
+ */
 final class ShardMessageExtractor implements ShardRegion.MessageExtractor {
     private final int shards;
 
-    /** For a fixed number of shards. */
     ShardMessageExtractor(int shards) {
         this.shards = shards;
     }
 
-    /** The shard of an entity. */
     ShardId shardOf(String entityId) {
         return ShardId.of(entityId, shards);
     }

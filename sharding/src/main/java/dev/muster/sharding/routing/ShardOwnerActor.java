@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The one entity that Pekko knows of each shard. It lives where the shard lives, so it answers who the owner is, carries out what the
- * shard's {@link OwnershipEpoch} says about handing it off, and keeps the shard from stopping while entities are in memory. Decides nothing.
+ * The only actor of a shard that Pekko Cluster Sharding manages. Because it runs wherever the shard is allocated, it
+ * answers locate requests, performs the hand-off actions that the shard's {@link OwnershipEpoch} returns, and keeps the
+ * shard from stopping while entities are still active. It makes no protocol decisions itself.
  */
 final class ShardOwnerActor extends AbstractActorWithTimers implements OwnershipOutput.Handler {
     private static final Logger LOG = OneLineLogger.of(ShardOwnerActor.class);
@@ -42,29 +43,31 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private final String typeName;
     private final OwnershipEpoch ownership;
     private final ShardHost host;
-    /** Who wants to know when the shard is at rest, or will not be: the coordinator, and this node when it leaves. */
+    /**
+     * The requests to notify when the shard quiesces or the hand-off is withdrawn. They come from the coordinator, or
+     * from this node when it leaves.
+     */
     private final List<Prepare> prepareRequests = new ArrayList<>();
 
     private final WakeupScheduleClient wakeups;
-    /** Keeps the list of entities in memory, if they are to be remembered. */
+    /** The actor that stores the ids of the active entities, if the type remembers entities. */
     private @Nullable ActorRef rememberedEntities;
 
-    /** Starts the owner actor of a shard that nobody has used yet. Never leaves the node. */
+    /** Starts the owner actor of a shard that has not been used yet. Only sent locally. */
     record Start(int shard) implements NoSerializationVerificationNeeded {}
 
-    /** Brings the shard to rest for a node, and says so to {@code replyTo}. */
+    /** Quiesces the shard for a hand-off and reports the result to {@code replyTo}. */
     record Prepare(NodeId requester, long round, ActorRef replyTo) implements NoSerializationVerificationNeeded {}
 
-    /** As {@link Prepare}, but for good: the shard goes in any case. */
+    /** Like {@link Prepare}, but the hand-off is never abandoned, because the shard stops in any case. */
     record PrepareToLeave(ActorRef replyTo) implements NoSerializationVerificationNeeded {}
 
-    /** A node has sent everything it will send, on one stream. */
+    /** Reports that a node's flush marker has arrived on one stream. */
     record StreamFlushed(NodeId from, int stream, long round) implements NoSerializationVerificationNeeded {}
 
-    /** A node is not a member any more. */
     record MemberRemoved(NodeId node) implements NoSerializationVerificationNeeded {}
 
-    /** Nobody is on the way to the entities any more. */
+    /** Reports that no sender can reach the shard's entities anymore, so they can be stopped. */
     enum SendersDrained implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
     }
@@ -74,9 +77,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     enum Signal implements NoSerializationVerificationNeeded {
-        /** From Pekko's shard: it is to stop, because the shard leaves this node. */
+        /** Sent by Pekko's shard actor when the shard must stop on this node. */
         STOP,
-        /** Somebody who has sent to the shard does not say that nothing more comes. */
+        /** The wait for the senders' flush markers has timed out, so the shard stops without them. */
         LATE,
         TICK,
         REMEMBERED_ENTITIES_ENDED,
@@ -94,8 +97,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     /**
-     * How to make one; the shard's number is the name it is started under. It may have to wait for entities when it stops, so it keeps
-     * off the threads that they need.
+     * The actor must be started with the shard number as its name. It may block on its entities when it stops, so it
+     * uses a separate dispatcher.
      */
     static Props props(EntityRegion region) {
         return Props.create(ShardOwnerActor.class, () -> new ShardOwnerActor(region))
@@ -111,7 +114,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
             wakeups.start();
         }
         router.attachHost(host);
-        // Others see this host now: so either the node finds it when it brings all shards to rest, or this sees that.
+        // The host is now visible to other threads, so either a leaving node finds it when quiescing all shards, or
+        // this check sees the flag.
         if (node.gracefulLeave().isQuiescing()) {
             ownership.markLeaving();
         }
@@ -120,7 +124,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     /**
-     * Starts the actor that keeps the list; one that fails is replaced after a while. Until then no entity can be added, so none comes into memory.
+     * Starts the actor that stores the remembered entities. If it fails, it is replaced after a delay, during which no
+     * entity can be activated.
      */
     private void startRememberedEntitiesActor() {
         ActorRef actor = getContext()
@@ -129,7 +134,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         rememberedEntities = actor;
     }
 
-    /** It may not have answered what it was asked last, so all entities get a refusal. Those that have their answer ignore it. */
+    /**
+     * The terminated actor may have left requests unanswered, so every entity receives a rejection. Entities that
+     * already have a reply ignore it.
+     */
     private void onRememberedEntitiesTerminated() {
         rememberedEntities = null;
         host.activations().forEach(RememberedEntitiesActor::reportUnavailable);
@@ -140,7 +148,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                         REMEMBERED_ENTITIES_RESTART_DELAY);
     }
 
-    /** Has the list changed for an entity that waits for it. */
+    /**
+     * Forwards a change that an entity is waiting for, or rejects it if the remembered-entities actor is not running.
+     */
     private void updateRememberedEntities(Object change, Activation entity) {
         if (rememberedEntities == null) {
             RememberedEntitiesActor.reportUnavailable(entity);
@@ -163,7 +173,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         applyOutputs(ownership.onStopped());
     }
 
-    /** A {@link JournalActor} that fails is not restarted: the entity asks for a new one. */
+    /** A failed {@link JournalActor} is not restarted; its entity requests a new one. */
     @Override
     public SupervisorStrategy supervisorStrategy() {
         return SupervisorStrategy.stoppingStrategy();
@@ -214,7 +224,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .build();
     }
 
-    /** Pekko takes the shard away. It is at rest already if it moves for the balance, but not if this node leaves. */
+    /**
+     * Handles Pekko's stop message. The shard is already quiesced during a rebalance, but not when this node is
+     * leaving.
+     */
     private void quiesceThenStop() {
         withdrawHandOff();
         getTimers().startSingleTimer(Signal.LATE, Signal.LATE, ShardingNode.HAND_OFF_PREPARE_TIMEOUT);
@@ -232,7 +245,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private void prepareToLeave(PrepareToLeave request) {
         ownership.markLeaving();
         prepareHandOff(new Prepare(node.self(), 0, request.replyTo()));
-        getTimers().cancel(Signal.TICK); // nothing is given up any more
+        getTimers().cancel(Signal.TICK); // The hand-off can no longer time out.
     }
 
     private void prepareHandOff(Prepare prepare) {

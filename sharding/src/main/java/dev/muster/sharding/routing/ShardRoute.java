@@ -7,42 +7,46 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sender's side of one shard on one node: whether messages are held or go to the owner.
+ * The sender's state machine for one shard. It decides whether messages are held on this node or sent to the owner.
  *
  * <pre>
- *            held                    owned                   close                quiet
- *   IDLE -----------&gt; ASKING ---------------&gt; OPEN ---------------&gt; SHUTTING ---------------&gt; FLUSHED
- *    ^    Ask          |  ^          Open       |       Shut           |        Flushed         |
- *    |                 +--+ tick, released:     | gone, released: Shut | gone, released         | gone, released, tick
- *    |                      Ask again           v                      v                        v
- *    +-------------------------------------- IDLE, or ASKING if messages are held (Ask) &lt;-------+
+ *        message held            located          drain request           grace period over
+ * IDLE --------------&gt; LOCATING --------&gt; OPEN ---------------&gt; DRAINING ------------------&gt; FLUSHED
+ *  ^       Locate       |   ^     Open      |        Close          |           Flush           |
+ *  |                    +---+               | removed, released:    | removed,                  | removed, released,
+ *  |              retry: Locate             v Close                 v released                  v timeout
+ *  +------------------------------- IDLE, or LOCATING if messages are held (Locate) &lt;-----------+
  * </pre>
  *
- * <p>What each wait is for:
+ * <p>Inputs are above the arrows and {@link RouteOutput}s below them. There are three waits:
  *
  * <ul>
- *   <li><b>ASKING</b>: a message sent to a guessed owner may be refused there, or overtake one that is still held.
- *   <li><b>SHUTTING</b>: a sender that read OPEN before the shut may not have sent yet. Its message must be on its stream before
- *       {@code Flush} is, or it arrives at an entity that is gone.
- *   <li><b>FLUSHED</b>: the owner answers no question until it has stopped or given up. {@code ShardReleased} ends the wait at once; the time limit
- *       is for a hand-off that was given up.
+ *   <li><b>LOCATING</b>: a message sent to a guessed owner could be rejected there, or overtake a message that is still
+ *       held.
+ *   <li><b>DRAINING</b>: a sender that saw the route open may not have enqueued its message yet. The message must enter
+ *       the stream before the flush marker, or it would arrive after the entity has stopped.
+ *   <li><b>FLUSHED</b>: the owner ignores locate requests until it has stopped the shard or abandoned the hand-off.
+ *       {@code ShardReleased} ends the wait immediately; the timeout covers an abandoned hand-off.
  * </ul>
  *
- * <p>Pekko's region on this node sends questions to an owner that is gone until it has heard of that, and does not say when it has. So a question is
- * repeated soon, and then after longer and longer pauses.
+ * <p>Pekko's local region forwards locate requests to a former owner until it is notified of the change, and that
+ * moment is not observable. Locate requests are therefore retried with exponential backoff.
  *
- * <p>A question keeps its attempt number when it is repeated: with a new one for each repetition, no answer would ever be in time once a
- * round trip is longer than the pause. A new question has a new number, so an answer to an earlier one opens nothing. Only {@code Close}
- * waits for senders: when the owner is gone, or has stopped without preparation, a message on its way there is lost either way.
+ * <p>A retry keeps its attempt number. Otherwise no reply would ever match once the round trip exceeded the backoff. A
+ * new lookup gets a new number, so a stale reply cannot open the route. Only a drain waits for senders: if the owner
+ * was removed or stopped without preparation, messages in flight are lost either way.
  *
- * <p>Not thread safe: a {@link ShardRouter} owns it, and the queue of held messages, under one lock.
+ * <p>Not thread safe; a {@link ShardRouter} guards it and the queue of held messages with one lock.
  */
 @Pure
 public final class ShardRoute {
-    /** How many removed nodes are remembered; more than can be removed while one answer is under way. */
+    /**
+     * The number of removed nodes to remember. It exceeds the number that can be removed while one locate reply is in
+     * flight.
+     */
     private static final int MAX_REMOVED_NODES = 64;
 
-    /** The first pause before a question is repeated is this part of the longest. */
+    /** The first backoff of a locate request is the maximum backoff divided by this number. */
     private static final int INITIAL_BACKOFF_DIVISOR = 16;
 
     private enum State {
@@ -66,9 +70,10 @@ public final class ShardRoute {
     private long round;
 
     /**
-     * A route that holds.
+     * Creates an idle route, which holds messages.
      *
-     * @param retryNanos how long an unanswered question stands at most, and how long a flushed route waits for its release
+     * @param retryNanos the maximum backoff between locate requests, and the time that a flushed route waits for the
+     *     shard's release
      */
     public ShardRoute(long retryNanos) {
         if (retryNanos <= 0) {
@@ -77,7 +82,6 @@ public final class ShardRoute {
         this.retryNanos = retryNanos;
     }
 
-    /** A message has been held. */
     public List<RouteOutput> onMessageHeld(long nowNanos) {
         if (state == State.OPEN) {
             throw new IllegalStateException("A message was held although the route to " + owner + " is open");
@@ -86,13 +90,13 @@ public final class ShardRoute {
         return state == State.IDLE ? startLocating(nowNanos) : List.of();
     }
 
-    /** Nothing is held any more, although the route did not open: what was held has expired or was refused. */
+    /** Called when all held messages have expired or failed before the route opened. */
     public List<RouteOutput> onHeldQueueEmptied() {
         hasHeldMessages = false;
         return List.of();
     }
 
-    /** The owner has answered the question with this number. */
+    /** Opens the route, unless the reply is stale or comes from a removed node. */
     public List<RouteOutput> onShardLocated(long answeredAttempt, NodeId newOwner, long newEpoch) {
         if (state != State.LOCATING || answeredAttempt != attempt || removedNodes.contains(newOwner)) {
             return List.of();
@@ -104,7 +108,7 @@ public final class ShardRoute {
         return List.of(new RouteOutput.Open(newOwner, newEpoch));
     }
 
-    /** The owner prepares a hand-off and wants to know when nothing more will come. */
+    /** Handles the owner's request to stop sending and flush, in preparation for a hand-off. */
     public List<RouteOutput> onDrainRequest(NodeId from, long drainedEpoch, long newRound) {
         if (!isCurrentOwner(from, drainedEpoch) || state == State.FLUSHED) {
             return List.of(new RouteOutput.Flush(from, drainedEpoch, newRound));
@@ -117,7 +121,10 @@ public final class ShardRoute {
         return closeRoute();
     }
 
-    /** The grace period that began with this turn's {@code Close} is over. */
+    /**
+     * Flushes the streams once all senders that saw the route open have left the gate. Earlier grace periods are
+     * ignored.
+     */
     public List<RouteOutput> onGracePeriodElapsed(long elapsedPeriodId, long nowNanos) {
         if (state != State.DRAINING || elapsedPeriodId != gracePeriodId) {
             return List.of();
@@ -127,14 +134,14 @@ public final class ShardRoute {
         return List.of(new RouteOutput.Flush(requireOwner(), epoch, round));
     }
 
-    /** The owner has stopped the shard, prepared or not. */
+    /** Called when the owner has stopped the shard, with or without a prepared hand-off. */
     public List<RouteOutput> onShardReleased(NodeId from, long releasedEpoch, long nowNanos) {
         return isCurrentOwner(from, releasedEpoch)
                 ? forgetOwner(nowNanos)
                 : retryLocate(nowNanos, initialBackoffNanos());
     }
 
-    /** A member was removed: it will not answer, not release, and not deliver what was sent to it. */
+    /** Called when a member is removed. It will not reply, release the shard or deliver what was sent to it. */
     public List<RouteOutput> onMemberRemoved(NodeId node, long nowNanos) {
         removedNodes.addLast(node);
         if (removedNodes.size() > MAX_REMOVED_NODES) {
@@ -143,7 +150,6 @@ public final class ShardRoute {
         return node.equals(owner) ? forgetOwner(nowNanos) : retryLocate(nowNanos, initialBackoffNanos());
     }
 
-    /** Time has passed. */
     public List<RouteOutput> tick(long nowNanos) {
         long waitNanos = state == State.FLUSHED ? retryNanos : backoffNanos;
         if (nowNanos - waitStartNanos < waitNanos) {
@@ -154,7 +160,7 @@ public final class ShardRoute {
                 : retryLocate(nowNanos, Math.min(2 * backoffNanos, retryNanos));
     }
 
-    /** Forgets the owner. Only if senders were let through until now is a {@code Close} needed. */
+    /** A {@link RouteOutput.Close} is needed only if the route was open. */
     private List<RouteOutput> forgetOwner(long nowNanos) {
         boolean wasOpen = state == State.OPEN;
         state = State.IDLE;
@@ -178,7 +184,10 @@ public final class ShardRoute {
         return List.of(new RouteOutput.Locate(attempt));
     }
 
-    /** Repeats an open question: whoever had it may have been silent because it was closing, or is gone. */
+    /**
+     * Repeats the pending locate request. Its recipient may have ignored it during a hand-off, or may have been
+     * removed.
+     */
     private List<RouteOutput> retryLocate(long nowNanos, long nextBackoffNanos) {
         if (state != State.LOCATING || !hasHeldMessages) {
             return List.of();
@@ -192,7 +201,7 @@ public final class ShardRoute {
         return Math.max(1, retryNanos / INITIAL_BACKOFF_DIVISOR);
     }
 
-    /** Whether messages went to this ownership epoch last, and it is not known to be over. */
+    /** Returns whether the route last led to this ownership epoch and has not seen it end. */
     private boolean isCurrentOwner(NodeId node, long ownershipEpoch) {
         return node.equals(owner) && epoch == ownershipEpoch;
     }

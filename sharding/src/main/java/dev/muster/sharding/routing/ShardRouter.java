@@ -26,12 +26,15 @@ import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard as this node sees it: the way of a message to an entity of it, sent here or arriving here. Thread safe.
+ * Routes messages to the entities of one shard, whether they are sent from this node or arrive from another. Thread
+ * safe.
  *
- * <p>Whoever sends is inside the {@link GracePeriodGate} from before they look at the target or the host until the message is where that look
- * has sent it. Whoever changes one of these waits until all who may have seen the old value have left.
+ * <p>A sender stays inside the {@link GracePeriodGate} from before it reads the target or the host until its message is
+ * enqueued there. A thread that changes either field waits for a grace period, after which no sender can still be using
+ * the old value.
  *
- * <p>The lock of this object covers the route and the held messages. No code of a user runs under it or inside the gate.
+ * <p>This object's lock guards the {@link ShardRoute} and the held messages. User code never runs under the lock or
+ * inside the gate.
  */
 final class ShardRouter implements RouteOutput.Handler {
     private static final long NO_HAND_OFF = Long.MIN_VALUE;
@@ -45,7 +48,10 @@ final class ShardRouter implements RouteOutput.Handler {
     private final Target localTarget = this::deliverLocally;
     private volatile Target target = holdTarget;
     private volatile @Nullable ShardHost host;
-    /** What the owner actor is to do once it has started, unless that takes so long that nobody wants it any more. */
+    /**
+     * A prepare request to pass to the owner actor once it starts. It is discarded if the coordinator's round has timed
+     * out by then.
+     */
     private ShardOwnerActor.@Nullable Prepare deferredPrepare;
 
     private long deferredSinceNanos;
@@ -53,20 +59,22 @@ final class ShardRouter implements RouteOutput.Handler {
     private volatile long handOffStartNanos = NO_HAND_OFF;
     private volatile List<NodeId> unflushedSenders = List.of();
 
-    /** What becomes of a message that is sent now. */
+    /** The current destination of messages: the queue of held messages, the local shard or a remote owner. */
     @FunctionalInterface
     private interface Target {
-        /** Takes the message and returns null, or refuses it and returns why. */
+        /** Returns null if the message was accepted, and otherwise the reason for rejecting it. */
         @Nullable
         String deliver(RequestDelivery delivery);
 
-        /** Takes a message that has waited here, in any case: its sender believes it to be on its way. */
+        /**
+         * Delivers a previously held message. It must not be rejected, because its sender already considers it sent.
+         */
         default void deliverHeld(RequestDelivery delivery) {
             deliver(delivery);
         }
     }
 
-    /** The owner is another node. */
+    /** Sends messages to an owner on another node. */
     private record RemoteTarget(ShardRouter router, OutboundStreams streams, NodeId owner, long epoch)
             implements Target {
         @Override
@@ -87,7 +95,7 @@ final class ShardRouter implements RouteOutput.Handler {
         this.shard = shard;
     }
 
-    /** Its entities in the memory of this node. */
+    /** Returns the shard's local entities that have unacknowledged outbox messages. */
     Collection<UnansweredMessages> unansweredMessages() {
         ShardHost localHost = host;
         return localHost == null ? List.of() : localHost.unanswered();
@@ -102,11 +110,11 @@ final class ShardRouter implements RouteOutput.Handler {
     }
 
     /**
-     * Sends a message of this node on its way, or answers it with why not.
+     * Sends a message from this node, or fails it as overloaded if the queue is full.
      *
-     * @throws Overloaded when it could not be sent and has nobody to answer
-     * @param cachedActivation where the last message to the same entity went, if that was on this node
-     * @return where this one went, if that is on this node
+     * @param cachedActivation the local activation that received the previous message to the same entity, if any
+     * @return the activation that received this message, or null if it was not delivered locally
+     * @throws Overloaded if the message is a tell and was rejected
      */
     @Nullable
     Activation send(RequestDelivery delivery, @Nullable Activation cachedActivation) {
@@ -136,7 +144,10 @@ final class ShardRouter implements RouteOutput.Handler {
         return activation;
     }
 
-    /** A message of another node, sent to the ownership epoch {@code epoch}. */
+    /**
+     * Delivers a message from another node. Fails it if this node no longer owns the shard in the given ownership
+     * epoch.
+     */
     void deliverFromRemote(RequestDelivery delivery, long epoch) {
         int ticket = gate.enter();
         try {
@@ -156,7 +167,10 @@ final class ShardRouter implements RouteOutput.Handler {
                         delivery.label() + " moved to another node before it received this request; nothing was done");
     }
 
-    /** The owner actor answers where the shard is. The answer of this node's own owner actor is void when that has stopped since. */
+    /**
+     * Handles the reply to a locate request. A reply from this node's own owner actor is ignored if that actor has
+     * stopped since.
+     */
     void onShardLocated(ShardLocated located) {
         updateRoute(() -> {
             ShardHost localHost = host;
@@ -166,22 +180,20 @@ final class ShardRouter implements RouteOutput.Handler {
         });
     }
 
-    /** The owner is about to hand the shard off. */
     void onDrainRequest(DrainShard request) {
         updateRoute(() -> route.onDrainRequest(request.owner(), request.epoch(), request.round()));
     }
 
-    /** Everybody who sent by the route before it was shut has left the gate. */
+    /** Called when all senders that used the route before it closed have left the gate. */
     void onGracePeriodElapsed(long gracePeriodId) {
         updateRoute(() -> route.onGracePeriodElapsed(gracePeriodId, System.nanoTime()));
     }
 
-    /** The owner has handed the shard off. */
     void onShardReleased(ShardReleased released) {
         updateRoute(() -> route.onShardReleased(released.owner(), released.epoch(), System.nanoTime()));
     }
 
-    /** A node has sent all that it will send in an ownership epoch, on one stream. */
+    /** Passes a node's flush marker to the owner actor, if it belongs to the current ownership epoch. */
     void onFlushMarker(NodeId from, int stream, StreamItem.FlushMarker marker) {
         ShardHost current = host;
         if (current != null && current.epoch() == marker.epoch()) {
@@ -190,7 +202,6 @@ final class ShardRouter implements RouteOutput.Handler {
         }
     }
 
-    /** A node is not a member any more. */
     void onMemberRemoved(NodeId node) {
         updateRoute(() -> route.onMemberRemoved(node, System.nanoTime()));
         ShardHost current = host;
@@ -199,7 +210,7 @@ final class ShardRouter implements RouteOutput.Handler {
         }
     }
 
-    /** Time has passed: lets go of what nobody waits for any more, and asks again. */
+    /** Discards held messages whose asks have finished, and retries the locate request if it is due. */
     void tick(long nowNanos) {
         updateRoute(() -> {
             if (heldMessages.isEmpty()) {
@@ -212,7 +223,7 @@ final class ShardRouter implements RouteOutput.Handler {
         });
     }
 
-    /** The shard starts on this node. */
+    /** Called when the shard starts on this node. */
     synchronized void attachHost(ShardHost started) {
         host = started;
         if (deferredPrepare != null
@@ -222,7 +233,7 @@ final class ShardRouter implements RouteOutput.Handler {
         deferredPrepare = null;
     }
 
-    /** Has the shard brought to rest by its owner actor; a shard that has not been used yet has none, so it is started. */
+    /** Asks the owner actor to quiesce the shard. An unused shard has no owner actor yet, so one is started first. */
     synchronized void prepareHandOff(ShardOwnerActor.Prepare prepare) {
         ShardHost current = host;
         if (current != null) {
@@ -234,7 +245,9 @@ final class ShardRouter implements RouteOutput.Handler {
         }
     }
 
-    /** The shard stops on this node: nothing gets to its entities any more, and when nobody is on the way to them, its owner actor learns it. */
+    /**
+     * Stops delivering to the shard's local entities, and notifies the owner actor once all senders have left the gate.
+     */
     void detachHost(ShardHost stopping) {
         updateRoute(() -> {
             if (host == stopping) {
@@ -251,14 +264,17 @@ final class ShardRouter implements RouteOutput.Handler {
         return host != null;
     }
 
-    /** The shard's owner actor, while this node hosts it. */
+    /** Returns the shard's owner actor, or null if this node does not host the shard. */
     @Nullable
     ActorRef ownerActor() {
         ShardHost current = host;
         return current == null ? null : current.ownerActor();
     }
 
-    /** What becomes of a request that has not left this node, as a clause; empty when nothing is known. */
+    /**
+     * Describes where a request that has not left this node is waiting, as a clause for a timeout message. Returns an
+     * empty string if that is unknown.
+     */
     String describeProgress(String entityId, @Nullable NodeId owner) {
         if (owner != null) {
             ShardHost current = host;
@@ -272,7 +288,7 @@ final class ShardRouter implements RouteOutput.Handler {
         }
     }
 
-    /** What is known of the shard here. */
+    /** Returns this node's view of the shard, for diagnostics. */
     ShardView view(double messagesPerSecond) {
         ShardHost current = host;
         int waiting;
@@ -290,7 +306,7 @@ final class ShardRouter implements RouteOutput.Handler {
                 unflushedSenders);
     }
 
-    /** The owner actor begins to hand the shard off, or gives that up. */
+    /** Starts timing a hand-off, or records that it was abandoned. */
     void setHandOffInProgress(boolean isInProgress) {
         if (!isInProgress) {
             recordHandOffResult(EntityStep.Result.TIMEOUT);
@@ -299,7 +315,7 @@ final class ShardRouter implements RouteOutput.Handler {
         }
     }
 
-    /** The last entity has left, and the owner actor has ended. */
+    /** Called after the last entity and the owner actor have stopped. */
     void onShardStopped() {
         recordHandOffResult(EntityStep.Result.SUCCESS);
     }
@@ -311,12 +327,11 @@ final class ShardRouter implements RouteOutput.Handler {
         }
     }
 
-    /** For whose messages the hand-off waits. */
     void setUnflushedSenders(List<NodeId> senders) {
         unflushedSenders = senders;
     }
 
-    /** The owner that messages go to now; none while they are held. */
+    /** Returns the node that messages currently go to, or null while they are being held. */
     @Nullable
     NodeId owner() {
         Target current = target;
@@ -386,7 +401,10 @@ final class ShardRouter implements RouteOutput.Handler {
         }
     }
 
-    /** Delivers on this node. When the shard has stopped here, the message is held until another node, or this one, has started the shard. */
+    /**
+     * If the shard has stopped on this node, the message is held until the shard has been started again, here or
+     * elsewhere.
+     */
     private @Nullable String deliverLocally(RequestDelivery delivery) {
         ShardHost localHost = host;
         if (localHost == null) {
@@ -405,7 +423,7 @@ final class ShardRouter implements RouteOutput.Handler {
         outputs.forEach(output -> output.dispatchTo(this));
     }
 
-    /** Answers that a message could not be sent; returns the answer. */
+    /** Fails the delivery and returns the error message. */
     private String failAsOverloaded(RequestDelivery delivery, String reason) {
         String message = delivery.label() + ": " + reason + "; nothing was done";
         region.node().counters().overloads.increment();

@@ -22,9 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Sends what entities have stored, by the ways of this node. Thread safe. */
+/** Sends the messages in entities' outboxes through this node's shard routers. Thread safe. */
 public final class ShardedOutboxSender implements OutboxSender {
-    /** After this time a message or its answer counts as lost. */
+    /** After this time the message or its reply is considered lost. */
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(5);
 
     private final ShardingNode node;
@@ -83,7 +83,7 @@ public final class ShardedOutboxSender implements OutboxSender {
     @Override
     public Object decodeMessage(OutgoingMessage message) {
         if (node.isRetired(message.to().type())) {
-            return message.message(); // its class is gone, so only a workflow can react to the rejection
+            return message.message(); // Its class is gone, so only a workflow can react to the rejection.
         }
         return requireRegion(message.to()).protocol().decodeRequest(message.message());
     }

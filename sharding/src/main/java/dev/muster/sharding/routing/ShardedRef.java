@@ -24,16 +24,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Reaches an entity by the way to its shard. Thread safe. */
+/** An {@link EntityRef} that sends requests through the {@link ShardRouter} of the entity's shard. Thread safe. */
 public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, OutboxTarget {
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
 
     private final EntityRegion region;
     private final ShardRouter router;
     private final String id;
-    /** The entity that uses it, if one does: it sends nothing without a lease, as it may live elsewhere already. */
+    /**
+     * The entity that uses this reference, if any. It must not send without a node lease, because it may already be
+     * active on another node.
+     */
     private final @Nullable EntityBehavior sender;
-    /** Where the last message went, if the entity is on this node: it saves the search. */
+    /** The local activation that received the last message, cached to save a lookup. */
     private volatile @Nullable Activation cachedActivation;
 
     private ShardedRef(EntityRegion region, String id, @Nullable EntityBehavior sender) {
@@ -43,12 +46,12 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         this.sender = sender;
     }
 
-    /** Reaches an entity of a region's type, for whoever is no entity. */
+    /** Creates a reference for a caller that is not an entity. */
     public static <E extends Entity<E>> ShardedRef<E> forExternalCaller(EntityRegion region, String id) {
         return new ShardedRef<>(region, id, null);
     }
 
-    /** Reaches an entity of a region's type, for the entity {@code sender}, which may hold its messages back. */
+    /** Creates a reference for use by the entity {@code sender}, which may defer its outgoing messages. */
     public static <E extends Entity<E>> ShardedRef<E> forEntitySender(
             EntityRegion region, String id, EntityBehavior sender) {
         return new ShardedRef<>(region, id, sender);
@@ -77,7 +80,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         return EntityRef.super.await(request);
     }
 
-    /** Fails before anything is sent if an entity is about to wait for its own reply. */
+    /** Throws before anything is sent if an entity is about to block on a request to itself. */
     void checkNoSelfDeadlock() {
         IllegalStateException deadlock = region.node()
                 .asks()
@@ -113,7 +116,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                 .requireReadableRequest(senderType, region.typeContext().typeName(), request);
     }
 
-    /** One of the attempts of a request that runs once; together they are one activity. */
+    /** Makes one attempt of an idempotent request. The caller instruments all attempts together as one activity. */
     <R> CompletionStage<R> askAttempt(Request<E, R> request, Duration timeout, DeliveryKey key, String trace) {
         return ask(request, timeout, key, trace, null);
     }
@@ -195,7 +198,10 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                 + ": this node has no valid lease, because too few members can reach it");
     }
 
-    /** Sends what was held back. Its handler is over, so nobody hears that it was refused. */
+    /**
+     * Sends a deferred message. The sending handler has already returned, so a rejection can only be counted and
+     * logged.
+     */
     private void sendDeferred(RequestDelivery delivery) {
         if (delivery.replyTo().isFinished()) {
             return;

@@ -46,14 +46,21 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
 import org.jspecify.annotations.Nullable;
 
-/** What all entity types of one node share: who the node is, its streams to other nodes, and their {@link ShardControlActor}. Thread safe. */
+/**
+ * The sharding state that all entity types on one node share: the node's identity and lease, its regions, the transport
+ * to other nodes, and the {@link ShardControlActor}. It also derives the features that other members support from their
+ * roles. Thread safe.
+ */
 public final class ShardingNode implements TransportHandler, ClusterFeatures {
-    /** How long a sender waits at most before it asks once more who owns a shard. */
+    /** The maximum interval between a sender's locate requests for a shard. */
     static final Duration MAX_LOCATE_BACKOFF = Duration.ofSeconds(1);
-    /** How long an owner waits for a shard to come to rest, before it gives the hand-off up. */
+    /** How long an owner waits for a shard to quiesce before it abandons the hand-off. */
     static final Duration HAND_OFF_PREPARE_TIMEOUT = Duration.ofSeconds(5);
 
-    /** How long a shard at rest waits for Pekko to begin: many shards move one after the other when a node leaves. */
+    /**
+     * How long a quiesced shard waits for Pekko to stop it. This is long because shards move one after another when a
+     * node leaves.
+     */
     static final Duration HAND_OFF_STOP_TIMEOUT = Duration.ofSeconds(20);
 
     private static final String KEEP_ROLLBACK_KEY = "muster.keep-rollback";
@@ -68,7 +75,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
     private final AskRegistry asks;
     private final Map<String, EntityRegion> regions = new ConcurrentHashMap<>();
     private final Map<String, HandOffCoordinator> handOffs = new ConcurrentHashMap<>();
-    /** Entity types whose events a former owner may still write. */
+    /** The entity types without a journal fence, whose events a former owner may still write. */
     private final Set<String> unfencedTypes;
 
     private final boolean keepsRollback;
@@ -96,7 +103,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         transport.start(this);
     }
 
-    /** Starts what the node needs before its first entity type; once per actor system. */
+    /** Starts the node-wide sharding infrastructure. Call it once per actor system, before hosting any entity type. */
     public static ShardingNode start(ActorSystem system) {
         ShardingNode node = new ShardingNode((ExtendedActorSystem) system);
         node.gracefulLeave.addShutdownTasks();
@@ -104,7 +111,6 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         return node;
     }
 
-    /** Starts hosting an entity type on this node. */
     public EntityRegion startHosting(EntityTypeContext typeContext, ShardingSettings settings) {
         ProtocolRegistry.of(system).register(typeContext.protocol());
         EntityRegion region = new EntityRegion(this, typeContext, settings);
@@ -113,17 +119,19 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         return region;
     }
 
-    /** Once all types of this node are hosted: lets it coordinate those that only other members host. */
+    /**
+     * Lets this node coordinate the entity types that only other members host. Call it after all local types have been
+     * started.
+     */
     public void coordinateUnhostedTypes(ShardingSettings settings) {
         UnhostedTypesActor.start(this, settings);
     }
 
-    /** This node. */
     public NodeId self() {
         return self;
     }
 
-    /** Whether this node may act for entities. */
+    /** Returns the node lease, which determines whether this node may act for entities. */
     NodeLease lease() {
         return lease;
     }
@@ -132,7 +140,6 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         return system;
     }
 
-    /** What this node has counted. */
     public ShardingStats counters() {
         return counters;
     }
@@ -141,7 +148,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         return controlActor;
     }
 
-    /** The coordinator's side of hand-offs, for an entity type that this node begins to host or to coordinate. */
+    /** Creates and registers the hand-off coordinator of an entity type that this node starts to host or coordinate. */
     HandOffCoordinator createHandOffCoordinator(String typeName) {
         HandOffCoordinator created = new HandOffCoordinator(
                 typeName,
@@ -152,34 +159,34 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         return created;
     }
 
-    /** The coordinator's side of hand-offs of an entity type; none when this node has never heard of the type. */
+    /** Returns empty if this node neither hosts nor coordinates the entity type. */
     Optional<HandOffCoordinator> handOffCoordinator(String typeName) {
         return Optional.ofNullable(handOffs.get(typeName));
     }
 
-    /** Everyone in this node's view of the cluster, whatever their status. */
+    /** Returns all members in this node's view of the cluster, whatever their status. */
     Collection<NodeId> members() {
         List<NodeId> members = new ArrayList<>();
         cluster.state().getMembers().forEach(member -> members.add(idOf(member.uniqueAddress())));
         return members;
     }
 
-    /** The member at an address; none when there is none. */
+    /** Returns the member at a {@code host:port} address, if there is one. */
     public Optional<NodeId> memberAt(String address) {
         return members().stream()
                 .filter(member -> member.address().equals(address))
                 .findFirst();
     }
 
-    /** The member on which an actor lives; none when its node is no member any more. */
+    /** Returns the member on which an actor runs, or empty if its node is no longer a member. */
     Optional<NodeId> memberOf(ActorRef actor) {
         Address address = actor.path().address();
         return address.hasGlobalScope() ? memberAt(ConsistentHashAllocation.hostAndPort(address)) : Optional.of(self);
     }
 
     /**
-     * Who takes questions to the owners of a type's shards: Pekko's region on this node. It ends before the node does, so a node that leaves
-     * asks through any other member that hosts the type.
+     * Returns the actor that routes locate requests to the shard owners, normally Pekko's local region. That region
+     * stops before the node does, so a leaving node uses a random other member that hosts the type.
      */
     ActorRef locatorFor(EntityRegion region) {
         List<Member> others = new ArrayList<>();
@@ -200,8 +207,9 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
     }
 
     /**
-     * Has a shard started on the node where it belongs, by asking for its owner; the answer is for nobody. A node that stops leaves that to others: its
-     * region would wait for the answer.
+     * Starts a shard on the node it is allocated to, by sending a locate request whose reply is ignored. A node that is
+     * shutting down does not use its own region for this, because the region would delay the shutdown until it gets a
+     * reply.
      */
     void startShard(EntityRegion region, int shard) {
         ActorRef locator = locatorFor(region);
@@ -211,7 +219,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         }
     }
 
-    /** A member that leaves asks who owns a shard. */
+    /** Passes a locate request from a leaving member to Pekko's local region. */
     void forwardLocateRequest(LocateShard request) {
         EntityRegion region = regions.get(request.type());
         if (region != null) {
@@ -219,7 +227,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         }
     }
 
-    /** The actor that takes what we say about shards to whom it concerns on a node. */
+    /** Returns the {@link ShardControlActor} of a node. */
     ActorRef controlActorOf(NodeId node) {
         return node.equals(self)
                 ? controlActor
@@ -228,7 +236,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
                                 + ShardControlActor.NAME);
     }
 
-    /** The entities of a type; null when this node has no such type. */
+    /** Returns the region of an entity type, or null if this node does not host the type. */
     @Nullable
     EntityRegion region(String typeName) {
         return regions.get(typeName);
@@ -247,7 +255,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         return false;
     }
 
-    /** A shard as this node sees it; none when it has no such type or shard. */
+    /** Returns the router of a shard, or empty if the entity type or shard number is unknown on this node. */
     Optional<ShardRouter> router(String typeName, int shard) {
         EntityRegion region = regions.get(typeName);
         return region == null || shard < 0 || shard >= region.routers().size()
@@ -255,7 +263,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
                 : Optional.of(region.routers().get(shard));
     }
 
-    /** A number for an ownership epoch; no other on this node has the same. */
+    /** Returns an ownership epoch number that is unique on this node. */
     long nextEpoch() {
         return lastEpoch.incrementAndGet();
     }
@@ -297,7 +305,10 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         return MessageRoles.maxMessageBytes(rolesOf(node));
     }
 
-    /** Members say their protocol since they know it. Where this node says none, as a plain Pekko application does not, all are alike. */
+    /**
+     * Every release that advertises a protocol hash supports the {@code NOT_YET} status. If this node advertises none,
+     * as in a plain Pekko application, all members are assumed to run the same release.
+     */
     @Override
     public boolean supportsNotYetStatus(NodeId node) {
         return !ReleaseRoles.predatesProtocolRole(rolesOf(node))
@@ -314,7 +325,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         return allMembersMatch(this::supportsOutboxMessages);
     }
 
-    /** A former release could not read them, so there are none as long as it may come back. */
+    /** Earlier releases cannot read stored trace contexts, so none are stored while a rollback must remain possible. */
     @Override
     public boolean supportsStoredTraces() {
         return !keepsRollback && allMembersMatch(roles -> hasRoleIfSelfHasIt(roles, MessageRoles.STORED_TRACES));
@@ -325,7 +336,10 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         return !unfencedTypes.contains(typeName) && !unfencedTypes.contains("*");
     }
 
-    /** Whether the application has given up a type for good: it is listed as retired, no member hosts it, and no rollback will bring it back. */
+    /**
+     * Returns whether an entity type is permanently retired: it is listed in {@code muster.retired-types}, no member
+     * hosts it, and no rollback can bring it back.
+     */
     boolean isRetired(String typeName) {
         return retiredTypes.contains(typeName)
                 && !keepsRollback
@@ -358,12 +372,18 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
         return hasRoleIfSelfHasIt(roles, MessageRoles.STORED_MESSAGES);
     }
 
-    /** Where this node does not have the role, as a plain Pekko application does not, all are alike. */
+    /**
+     * If this node lacks the role itself, as in a plain Pekko application, all members are assumed to run the same
+     * release.
+     */
     private boolean hasRoleIfSelfHasIt(Set<String> roles, String role) {
         return roles.contains(role) || !cluster.selfMember().getRoles().contains(role);
     }
 
-    /** Keys came with messages in pieces, of which members tell. Where this node tells nothing, as a plain Pekko application does not, all are alike. */
+    /**
+     * Idempotency keys were introduced together with chunked messages, whose size limit members advertise as a role. If
+     * this node advertises no limit, as in a plain Pekko application, all members are assumed to run the same release.
+     */
     private boolean supportsIdempotencyKeys(Set<String> roles) {
         return MessageRoles.maxMessageBytes(roles) > 0
                 || MessageRoles.maxMessageBytes(cluster.selfMember().getRoles()) == 0;

@@ -15,8 +15,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 
 /**
- * Stands for whoever on this node tells entities of a type something. Nobody waits for answers, but a request that cannot be carried out yet comes
- * back here. From then on it is asked, and so repeated, for as long as an ask of the type may take. Thread safe.
+ * The reply target for the tells that this node sends to one entity type. Replies are discarded, but a tell that the
+ * owner cannot execute yet is returned here. It is then converted to an ask, which is retried until the type's ask
+ * timeout. Thread safe.
  */
 final class TellRetrier implements OneWayReplyTo {
     private static final Logger LOG = OneLineLogger.of(TellRetrier.class);
@@ -30,14 +31,15 @@ final class TellRetrier implements OneWayReplyTo {
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // nobody waits
+    @SuppressWarnings("FutureReturnValueIgnored") // a tell has no caller to report to
     public void requestRetry(RequestDelivery tell, String reason) {
         Object request;
         try {
             request = tell.request() instanceof EncodedValue encoded
                     ? region.protocol().decodeRequest(encoded)
                     : tell.request();
-        } catch (ReleaseMismatchException | UnserializableMessage malformed) { // this node never told that
+        } catch (ReleaseMismatchException
+                | UnserializableMessage malformed) { // This node cannot have sent such a request.
             region.node().counters().unserializableMessages.increment();
             return;
         }
@@ -49,7 +51,8 @@ final class TellRetrier implements OneWayReplyTo {
                         request.getClass(),
                         region.typeContext().settings().askTimeout());
         ask.whenComplete((reply, failure) -> {
-            if (failure instanceof NotOwner || failure instanceof Overloaded) { // else its entity has taken it
+            // After any other outcome, the entity may have received the request.
+            if (failure instanceof NotOwner || failure instanceof Overloaded) {
                 recordDropped(failure);
             }
         });
@@ -57,7 +60,7 @@ final class TellRetrier implements OneWayReplyTo {
         ask.fail(ReplyStatus.NOT_YET, reason);
     }
 
-    /** One that was told will not arrive. */
+    /** Counts an undeliverable tell, and logs at most one warning per minute. */
     void recordDropped(Throwable cause) {
         region.node().counters().undeliveredRequests.increment();
         long nowNanos = System.nanoTime();

@@ -12,8 +12,9 @@ import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
 import org.slf4j.Logger;
 
 /**
- * Lets this node coordinate the entity types that only others host: Pekko runs the coordinator of every type on the oldest member, which may be of
- * a release without the type. So Pekko's region of such a type is started here, too, and never gets a shard.
+ * Lets this node coordinate the entity types that only other members host. Pekko runs every type's coordinator on the
+ * oldest member, whose release may not have the type. This actor therefore starts a Pekko region for each such type;
+ * the region never receives a shard.
  */
 final class UnhostedTypesActor extends AbstractActor {
     private static final Logger LOG = OneLineLogger.of(UnhostedTypesActor.class);
@@ -26,7 +27,10 @@ final class UnhostedTypesActor extends AbstractActor {
         this.settings = settings;
     }
 
-    /** For a node that has started its own types. Waits for Pekko at each type, so it keeps off the threads that others need. */
+    /**
+     * Must be called after the node has started its own entity types. Starting a region blocks, so the actor runs on a
+     * separate dispatcher.
+     */
     static void start(ShardingNode node, ShardingSettings settings) {
         Props props = Props.create(UnhostedTypesActor.class, () -> new UnhostedTypesActor(node, settings))
                 .withDispatcher("muster.sharding.anchor-dispatcher");

@@ -18,8 +18,11 @@ import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of a shard's owner actor to the {@link WakeupScheduleActor}. Most shards need none, so it looks for a snapshot first, which costs one read; that it does
- * a while after the shard has come, as others come with it. The owner actor hands on to {@link #tryHandle} what it does not know. Not thread safe.
+ * Connects a shard's owner actor to the shard's {@link WakeupScheduleActor}, which it starts on demand. Most shards
+ * have no wake-up schedule, so it first checks for a snapshot, which costs one read. The check has a random delay
+ * because many shards start at the same time.
+ *
+ * <p>The owner actor passes the messages that it does not handle itself to {@link #tryHandle}. Not thread safe.
  */
 final class WakeupScheduleClient {
     private static final Duration MIN_INITIAL_DELAY = Duration.ofMillis(500);
@@ -31,7 +34,10 @@ final class WakeupScheduleClient {
     private final String typeName;
     private final int shard;
     private final ShardHost host;
-    /** Who has no answer yet. The actor may end before it has seen them all. */
+    /**
+     * The registrations that have not completed. They are tracked here because the actor may terminate before it has
+     * processed them.
+     */
     private final Set<Register> pendingRegistrations = ConcurrentHashMap.newKeySet();
 
     private @Nullable ActorRef scheduleActor;
@@ -49,14 +55,14 @@ final class WakeupScheduleClient {
         this.host = host;
     }
 
-    /** The shard has come to this node. */
+    /** Schedules the check for a stored schedule. Called when the shard starts on this node. */
     void start() {
         long delayMillis =
                 ThreadLocalRandom.current().nextLong(MIN_INITIAL_DELAY.toMillis(), MAX_INITIAL_DELAY.toMillis());
         timers.startSingleTimer(Signal.LOOK, Signal.LOOK, Duration.ofMillis(delayMillis));
     }
 
-    /** Takes a message that concerns the agenda; false if it is none. */
+    /** Handles a message that concerns the wake-up schedule. Returns false for any other message. */
     boolean tryHandle(Object message) {
         if (message instanceof Register registration) {
             pendingRegistrations.add(registration);
@@ -69,7 +75,8 @@ final class WakeupScheduleClient {
                             context.self());
         } else if (message instanceof WakeupScheduleActor.Reschedule
                 || message instanceof WakeupScheduleActor.ActivationFailed) {
-            if (scheduleActor != null) { // else the agenda has it come once more, if it is there at all
+            if (scheduleActor
+                    != null) { // Otherwise a stored schedule, if there is one, just activates the entity once more.
                 scheduleActor.tell(message, context.self());
             }
         } else if (message == Signal.LOOK) {

@@ -1,6 +1,7 @@
 /**
- * Where a shard is, who owns it, and how a message gets there: the sender's and the owner's side of a shard's route, and hand-offs. A hand-off
- * loses, doubles and reorders nothing: the flush behind all messages is the marker of Chandy and Lamport, "Distributed snapshots" (1985).
+ * Routes messages to the node that owns their shard, and moves shards between nodes. It contains the sender's and the
+ * owner's side of both protocols. A planned hand-off does not lose, duplicate or reorder messages: each sender ends its
+ * streams with a flush marker, as in Chandy and Lamport, "Distributed snapshots" (1985).
  */
 @NullMarked
 package dev.muster.sharding.routing;

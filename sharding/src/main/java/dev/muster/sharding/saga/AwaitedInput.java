@@ -2,19 +2,22 @@ package dev.muster.sharding.saga;
 
 import dev.muster.sharding.Wire;
 
-/** What a workflow waits for. */
+/** The kind of input that a workflow is waiting for at its current step. The constants are stored by name. */
 @Wire("Workflow.Awaited")
 public enum AwaitedInput {
-    /** For nothing. At a step: for an operator, because the call must not be repeated automatically. */
+    /**
+     * No input is expected. If the workflow is at a step, an operator has to intervene, because the step's call must
+     * not be repeated automatically.
+     */
     NONE,
-    /** For the answer to a stored message. */
+    /** The reply to an outbox message. */
     ANSWER,
-    /** For a service outside. */
+    /** The result of a call to an external service. */
     CALL,
-    /** For a time. */
+    /** The end of a pause. */
     TIME,
-    /** For somebody to send it something. */
+    /** The signal of a {@code waitFor} step. */
     VALUE,
-    /** For the next attempt. */
+    /** The end of the backoff before the next attempt. */
     RETRY
 }

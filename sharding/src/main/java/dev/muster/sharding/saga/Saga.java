@@ -7,31 +7,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of one workflow through its steps:
+ * The state machine that takes one workflow through its steps and, after an abort, back through their compensations.
  *
  * <pre>
- *   NEW --start--&gt; RUNNING --the last step worked--&gt; DONE
+ *   NEW --start--&gt; RUNNING --the last step succeeded--&gt; DONE
  *                     |
- *                  a step was refused, or given up
+ *                  a step was rejected, or the workflow was aborted
  *                     v
- *                  UNDOING --nothing is left to undo--&gt; UNDONE
+ *                  UNDOING --nothing is left to compensate--&gt; UNDONE
  * </pre>
  *
- * <p>At each step its owner runs the step's function, which says what to {@linkplain #onStepActionStarted wait} for, and comes back with what has become of that. A
- * step is given up when its calls have failed too often, its deadline has passed, or a person wants so. If it is not clear whether it has worked, that is
- * found out first, by asking again.
+ * <p>The {@code WorkflowRunner} creates an instance from the stored {@link SagaProgress} and passes it one input. While
+ * {@link #shouldRunStepFunction()} is true, the runner runs the current step's function and reports the result, usually
+ * through {@link #onStepActionStarted}. It then stores the new progress. Every change of step increments a sequence
+ * number, the <em>turn</em>. Asynchronous inputs carry the turn that caused them, and those of an earlier turn are
+ * ignored.
  *
- * <p>Only the service can resolve a call with an unknown outcome. If the step's function stops returning the call, the
- * workflow is stuck. It is also stuck if a step has succeeded but its result cannot be put into the plan.
+ * <p>A workflow is aborted when a call has used up its attempts, when a step misses its deadline, or when an operator
+ * requests it. If the current step may have taken effect, compensation starts only after its outcome is known, which
+ * for a call means repeating it with the same idempotency key. Only the external service can resolve an unknown
+ * outcome, so the workflow is stuck if the step function stops returning the call. It is also stuck if a step has
+ * succeeded but its result cannot be stored in the plan.
  *
- * <p>Steps are known by their names, as a release may have others than the one before. What comes next is the first step behind the last one done that is
- * not done itself. Where the code has no step of the name any more, the workflow is stuck until it has.
+ * <p>Steps are identified by name, because a release may add, remove or reorder them. The next step is the first
+ * uncompleted one after the most recently completed step. If the current step does not exist in this release, the
+ * workflow is stuck until a release restores it or an operator skips it.
  *
- * <p>Not thread safe: the workflow's entity owns it.
+ * <p>Not thread safe; confined to the workflow's entity.
  */
 @Pure
 public final class Saga {
-    /** Reasons are truncated to this number of characters. */
+    /** Failure and abort reasons are truncated to this number of characters. */
     public static final int MAX_REASON_LENGTH = 500;
 
     private static final long MAX_BACKOFF_MILLIS = 3_600_000;
@@ -50,13 +56,12 @@ public final class Saga {
     private String abortReason;
     private final List<String> completedSteps;
     private final List<String> stepsWithPendingResult;
-    /** The function of the step is to be run now. */
     private boolean shouldRunStepFunction;
 
     /**
-     * One that goes on from what is stored.
+     * Restores the state machine from its stored progress.
      *
-     * @param policies the steps of this release, in their order
+     * @param policies the steps of this release, in the order of their declaration
      */
     public Saga(List<StepPolicy> policies, SagaProgress stored) {
         this.policies = policies;
@@ -74,7 +79,7 @@ public final class Saga {
         this.stepsWithPendingResult = new ArrayList<>(stored.early());
     }
 
-    /** What is to be stored. */
+    /** Returns the current state in the form in which it is stored. */
     public SagaProgress progress() {
         return new SagaProgress(
                 phase,
@@ -91,18 +96,24 @@ public final class Saga {
                 stepsWithPendingResult);
     }
 
-    /** Whether the function of the present step is to be run: that which undoes it, if the phase is {@link SagaPhase#UNDOING}. */
+    /**
+     * Returns whether the caller must now run the current step's function or, in the phase {@link SagaPhase#UNDOING},
+     * its compensation function.
+     */
     public boolean shouldRunStepFunction() {
         return shouldRunStepFunction;
     }
 
-    /** Begins with the first step. */
+    /** Starts the workflow at its first step. */
     public void start(long nowMillis) {
         phase = SagaPhase.RUNNING;
         advanceToNextStep(nowMillis);
     }
 
-    /** The function of the present step was run, and it is to wait for something. */
+    /**
+     * Records that the step function has returned an action for which the workflow has to wait. The workflow becomes
+     * stuck instead if an earlier call may have succeeded and the action is no longer a call.
+     */
     public void onStepActionStarted(AwaitedInput awaitedInput, long nowMillis) {
         if (mayStepHaveSucceeded() && awaitedInput != AwaitedInput.CALL) {
             recordFailure(
@@ -112,7 +123,8 @@ public final class Saga {
         }
         shouldRunStepFunction = false;
         awaited = awaitedInput;
-        boolean hasRecovered = isStuck && !isOutcomeUnknown; // otherwise that shows only when the call has returned
+        // If the outcome is unknown, the workflow stays stuck until the call has returned.
+        boolean hasRecovered = isStuck && !isOutcomeUnknown;
         if (hasRecovered && (abortReason.isEmpty() || awaitedInput == AwaitedInput.TIME)) {
             failures = 0;
             lastFailure = "";
@@ -124,7 +136,10 @@ public final class Saga {
         }
     }
 
-    /** The step's function has refused to go on. That says nothing about the outcome of an earlier attempt. */
+    /**
+     * Handles a step function that returned {@code refuse(...)}. If an earlier attempt may have succeeded, this does
+     * not resolve its outcome, so the workflow is aborted but becomes stuck instead of compensating.
+     */
     public void onRejectedByStepFunction(String reason, long nowMillis) {
         if (mayStepHaveSucceeded()) {
             abort(reason, nowMillis);
@@ -140,7 +155,10 @@ public final class Saga {
         return phase == SagaPhase.RUNNING && isOutcomeUnknown;
     }
 
-    /** What a turn was about has worked. */
+    /**
+     * Completes the current step or compensation and moves on. An aborted workflow starts compensating now, unless this
+     * was its last step and has no compensation, in which case it completes normally.
+     */
     public void onStepSucceeded(int stepTurn, long nowMillis) {
         if (isStale(stepTurn)) {
             return;
@@ -163,7 +181,10 @@ public final class Saga {
         }
     }
 
-    /** What a turn was about was refused, so that it is clear that it has not worked. */
+    /**
+     * Handles a rejection, which proves that the action had no effect. A rejected step starts the compensation, and a
+     * rejected compensation makes the workflow stuck.
+     */
     public void onStepRejected(int stepTurn, String reason, long nowMillis) {
         if (isStale(stepTurn)) {
             return;
@@ -184,9 +205,10 @@ public final class Saga {
     }
 
     /**
-     * A call has failed, and it is not clear whether it has worked.
+     * Handles a failed call whose outcome is unknown, and aborts the workflow if the step has used up its attempts.
      *
-     * @param failuresAtCallStart the number of failures when it began
+     * @param failuresAtCallStart the step's failure count when the attempt began, which ensures that an attempt that
+     *     has already timed out is not counted twice
      */
     public void onCallFailed(int stepTurn, int failuresAtCallStart, String reason) {
         if (isStale(stepTurn) || awaited != AwaitedInput.CALL || failuresAtCallStart != failures) {
@@ -207,14 +229,14 @@ public final class Saga {
                         || progress().hasUnstoredResult());
     }
 
-    /** The function of the present step cannot be run. */
+    /** Marks the workflow as stuck because the current step's function or its {@code keep} function has failed. */
     public void onUserCodeFailed(String reason) {
         recordFailure(reason, true);
     }
 
     /**
-     * The current step has succeeded, but its result cannot be put into the plan. The owner offers the result again
-     * after each pause.
+     * Marks the workflow as stuck because the current step has succeeded, but its result cannot be stored in the plan.
+     * The runner tries to store the result again after each backoff.
      *
      * @param mayRepeatCall whether a call is repeated automatically if its result is lost in the meantime. The reply of
      *     an entity is never lost, because the receiver stores it
@@ -239,7 +261,7 @@ public final class Saga {
         awaited = AwaitedInput.RETRY;
     }
 
-    /** The time has come for which a turn waits. */
+    /** Handles the wake-up reminder, which marks the end of a pause or a backoff, or the timeout of a call. */
     public void onWakeup(int stepTurn, long nowMillis) {
         if (isStale(stepTurn)) {
             return;
@@ -247,7 +269,7 @@ public final class Saga {
         if (findPolicy(step) == null) {
             markStepMissing();
         } else if (awaited == AwaitedInput.RETRY || awaited == AwaitedInput.VALUE) {
-            requestStepFunctionRun(); // a new release may no longer wait for the signal
+            requestStepFunctionRun(); // A new release may have changed a step that waits for a signal.
         } else if (awaited == AwaitedInput.CALL) {
             onCallFailed(stepTurn, failures, "no answer in time");
         } else if (awaited == AwaitedInput.TIME) {
@@ -257,14 +279,20 @@ public final class Saga {
         }
     }
 
-    /** The deadline of a turn has passed. */
+    /**
+     * Aborts the workflow because a step has missed its deadline. Does nothing if the workflow has already left that
+     * step.
+     */
     public void onStepDeadline(int stepTurn, String reason, long nowMillis) {
         if (!isStale(stepTurn) && phase == SagaPhase.RUNNING) {
             abort(reason, nowMillis);
         }
     }
 
-    /** Takes back what is done, but not before it is clear what has become of the present step. */
+    /**
+     * Aborts the workflow. Compensation starts immediately, unless the current step may have taken effect; it then
+     * starts once the step's outcome is known.
+     */
     public void abort(String reason, long nowMillis) {
         boolean mayHaveTakenEffect = awaited == AwaitedInput.ANSWER || awaited == AwaitedInput.CALL || isOutcomeUnknown;
         if (!mayHaveTakenEffect) {
@@ -274,7 +302,7 @@ public final class Saga {
         }
     }
 
-    /** Gives up at a step that is known to have succeeded, so that it is compensated too. */
+    /** Aborts the workflow at a step that is known to have succeeded, so that this step is compensated too. */
     public void abortAfterStepSucceeded(String reason, long nowMillis) {
         if (abortReason.isEmpty()) {
             abortReason = normalizeReason(reason);
@@ -282,7 +310,10 @@ public final class Saga {
         onStepSucceeded(turn, nowMillis);
     }
 
-    /** Whether the value that a step waits for may come now. It may come before the step. */
+    /**
+     * Returns whether the signal for the given step can be accepted now. A signal may arrive before the workflow
+     * reaches its step.
+     */
     public boolean acceptsSignal(String stepName) {
         return phase == SagaPhase.RUNNING
                 && abortReason.isEmpty()
@@ -293,7 +324,10 @@ public final class Saga {
                         : indexOfStep(stepName) > indexOfStep(step));
     }
 
-    /** That value has arrived and needs no further handling. */
+    /**
+     * Handles a signal whose value needs no further processing. It completes the current step, or is recorded for a
+     * later one.
+     */
     public void onSignal(String stepName, long nowMillis) {
         if (stepName.equals(step)) {
             onStepSucceeded(turn, nowMillis);
@@ -303,19 +337,21 @@ public final class Saga {
     }
 
     /**
-     * Whether a person may take the present step as done. Not while its answer is on its way in good order: that may be a refusal, which would come
-     * after the next steps.
+     * Returns whether an operator may skip the current step. Unless the workflow is stuck, this is not allowed while a
+     * message or call is in flight, because a rejection could then arrive after later steps have run.
      */
     public boolean canSkipStep() {
         return isStuck || (awaited != AwaitedInput.ANSWER && awaited != AwaitedInput.CALL);
     }
 
-    /** Tries again now. */
     public void retryNow() {
         requestStepFunctionRun();
     }
 
-    /** In how many milliseconds the next attempt is to be. */
+    /**
+     * Returns the delay before the next attempt. It doubles with each failure up to one hour, but is never less than
+     * the step's first backoff.
+     */
     public long backoffMillis() {
         StepPolicy policy = findPolicy(step);
         long firstBackoffMillis = policy == null ? 1000 : policy.firstBackoffMillis();
@@ -381,19 +417,25 @@ public final class Saga {
         }
     }
 
-    /** It waits for the same as before, which comes again. */
+    /**
+     * Marks the workflow as stuck at a step that this release lacks. The awaited input is left unchanged, because it
+     * will be delivered again.
+     */
     private void markStepMissing() {
         failures++;
         lastFailure = missingStepReason(step);
         isStuck = true;
     }
 
-    /** What is wrong with a workflow at a step that the code does not have any more. */
+    /** Returns the failure reason for a workflow that is at a step that this release lacks. */
     public static String missingStepReason(String step) {
         return "this release has no step [" + step + "]";
     }
 
-    /** The first step behind the last known one that is done, and not done itself; null if there is none. */
+    /**
+     * Returns the first uncompleted step after the most recently completed step that this release still has, or null if
+     * there is none.
+     */
     private @Nullable StepPolicy findNextStep() {
         int index = -1;
         for (int last = completedSteps.size() - 1; last >= 0 && index < 0; last--) {

@@ -2,17 +2,20 @@ package dev.muster.sharding.saga;
 
 import dev.muster.sharding.Wire;
 
-/** Where a workflow is on the whole. */
+/**
+ * The states of the {@link Saga} state machine. The constants are stored by name, and each has a counterpart of the
+ * same name in {@code WorkflowStatus.Phase}.
+ */
 @Wire("Workflow.Phase")
 public enum SagaPhase {
-    /** Nobody has started it. */
+    /** The workflow has not been started. */
     NEW,
-    /** It carries out its steps. */
+    /** The workflow is executing its steps. */
     RUNNING,
-    /** It takes back what it has done, the last step first. */
+    /** The workflow is compensating its completed steps in reverse order. */
     UNDOING,
-    /** All steps are done. */
+    /** All steps have completed. */
     DONE,
-    /** Nothing is left of what it had done. */
+    /** All compensations have completed. */
     UNDONE
 }

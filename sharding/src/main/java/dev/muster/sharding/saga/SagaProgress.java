@@ -4,19 +4,23 @@ import dev.muster.sharding.Wire;
 import java.util.List;
 
 /**
- * How far a workflow is, as it is stored.
+ * The stored form of a {@link Saga}. The component names are part of the storage format.
  *
- * @param step the name of the step that it carries out or takes back; empty before and after
- * @param turn tells what belongs to this step from what comes late for one before
- * @param sinceMillis when it came to the step, or to its end
- * @param failures how many attempts have failed at the step
- * @param trouble what went wrong last at the step; empty if nothing has
- * @param isStuck whether only another release, a person, or the mending of something else will help
- * @param isUnclear whether a call that failed may have worked
- * @param undoBecause why it is taken back, once that is decided; empty before
- * @param done the steps that are done and not taken back, in their order
- * @param early the steps whose value has arrived, although they are not done. A later step in this list needs nothing
- *     more and is passed when it is reached. For the current step, see {@link #hasUnstoredResult}
+ * @param phase whether the workflow is executing steps, compensating them, or finished
+ * @param step the name of the step that is being executed or compensated; empty before the start and after the end
+ * @param awaited the kind of input that the step is waiting for
+ * @param turn a sequence number that increases with every change of step. Replies and reminders carry it, so that stale
+ *     ones for an earlier step can be ignored
+ * @param sinceMillis when the workflow reached this step or finished, in epoch milliseconds
+ * @param failures the number of failed attempts at this step
+ * @param trouble the last failure at this step; empty if there was none
+ * @param isStuck whether the workflow needs outside help, such as a new release, an operator or the repair of a service
+ * @param isUnclear whether the step may have taken effect although it has not completed, for example after a failed
+ *     call
+ * @param undoBecause the reason why the workflow was aborted; empty if it has not been
+ * @param done the steps that have completed and have not been compensated, in order
+ * @param early the steps whose signal or result has arrived although they have not completed. A later step in this list
+ *     completes as soon as it is reached. For the current step, see {@link #hasUnstoredResult}
  */
 @Wire("Workflow.Progress")
 public record SagaProgress(
@@ -32,7 +36,7 @@ public record SagaProgress(
         String undoBecause,
         List<String> done,
         List<String> early) {
-    /** That of a workflow which nobody has started. */
+    /** The progress of a workflow that has not been started. */
     public static final SagaProgress NOT_STARTED =
             new SagaProgress(SagaPhase.NEW, "", AwaitedInput.NONE, 0, 0, 0, "", false, false, "", List.of(), List.of());
 
@@ -41,12 +45,11 @@ public record SagaProgress(
         early = List.copyOf(early);
     }
 
-    /** Returns whether the current step is known to have succeeded, but its result is not in the plan. */
+    /** Returns whether the current step is known to have succeeded, but its result could not be stored in the plan. */
     public boolean hasUnstoredResult() {
         return phase == SagaPhase.RUNNING && isUnclear && early.contains(step);
     }
 
-    /** Whether nothing more will happen. */
     public boolean isFinished() {
         return phase == SagaPhase.DONE || phase == SagaPhase.UNDONE;
     }

@@ -1,9 +1,9 @@
 package dev.muster.sharding.saga;
 
 /**
- * What the code says about a step.
+ * The options of one workflow step that the {@link Saga} needs for its decisions.
  *
- * @param maxAttempts how often a call is tried before the workflow is taken back
- * @param firstBackoffMillis after the first failure; it doubles with each further one
+ * @param maxAttempts how many times a call may fail before the workflow is aborted
+ * @param firstBackoffMillis the delay after the first failure, which doubles with each further one
  */
 public record StepPolicy(String name, boolean hasCompensation, int maxAttempts, long firstBackoffMillis) {}

@@ -6,35 +6,38 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored state of a workflow.
+ * The stored state of a workflow entity. The component names are part of the storage format.
  *
- * @param plan with which it was started; null before
- * @param changed the plan with what has come of steps; null as long as nothing was put into it
- * @param startedMillis tells this run from others with the same id
+ * @param plan the plan with which the workflow was started; null before the start
+ * @param changed the plan including the results of steps; null while it equals the initial plan
+ * @param startedMillis the start time in epoch milliseconds, which distinguishes this run from earlier, erased runs
+ *     with the same id
+ * @param progress the current step and its status
  */
 @Wire("Workflow.Run")
 public record WorkflowState<P>(@Nullable P plan, @Nullable P changed, long startedMillis, SagaProgress progress) {
-    /** That of a workflow which nobody has started. */
     public static <P> WorkflowState<P> notStarted() {
         return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED);
     }
 
-    /** The plan as it is now; null before the start. */
+    /** Returns the plan including the results of steps, or null before the start. */
     public @Nullable P currentPlan() {
         return changed == null ? plan : changed;
     }
 
-    /** The same with the plan with which it is started. */
     public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis) {
         return new WorkflowState<>(initialPlan, null, startMillis, progress);
     }
 
-    /** The same workflow later. */
+    /** Returns a copy with the given plan and progress. A plan that equals the initial one is not stored twice. */
     public WorkflowState<P> withPlanAndProgress(P currentPlan, SagaProgress newProgress) {
         return new WorkflowState<>(plan, currentPlan.equals(plan) ? null : currentPlan, startedMillis, newProgress);
     }
 
-    /** By what a service knows the call of the present step: each attempt has the same, and nothing else has it. */
+    /**
+     * Returns the idempotency key of the current step's call. It is the same for every attempt, and differs between
+     * workflows, between runs with the same id, between steps, and between a step and its compensation.
+     */
     public String idempotencyKey(String typeName, String workflowId) {
         String text = String.join(
                 "|",

@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol of one entity type: its requests, and what it stores. Read from the lines that describe it, as another release may have written
- * them; what is not understood in them is passed over. Immutable.
+ * The schema of one entity type: its requests, replies, events and state. It is parsed from protocol lines, which
+ * another release may have written, so lines that are not understood are ignored. Immutable.
  */
 public final class EntitySchema {
     private static final Pattern LINE_PATTERN = Pattern.compile(
@@ -29,7 +29,7 @@ public final class EntitySchema {
     private final SortedSet<String> lines = new TreeSet<>();
     private final SortedMap<String, RequestSchema> requests = new TreeMap<>();
     private final SortedMap<String, RequestSchema> legacyRequests = new TreeMap<>();
-    /** By the name under which they are stored, with the version. */
+    /** Keyed by the stored name, which includes the version. */
     private final SortedMap<String, Map<String, SchemaType>> events = new TreeMap<>();
 
     private final SortedMap<String, Map<String, SchemaType>> legacyEvents = new TreeMap<>();
@@ -42,7 +42,7 @@ public final class EntitySchema {
 
     record RequestSchema(Map<String, SchemaType> components, SchemaType reply) {}
 
-    /** Those of a type that has no lines: it takes no requests and stores nothing. */
+    /** Returns the schema of a type without protocol lines, which accepts no requests and stores nothing. */
     public static EntitySchema empty(String typeName) {
         return new EntitySchema(typeName);
     }
@@ -51,7 +51,7 @@ public final class EntitySchema {
         this.typeName = typeName;
     }
 
-    /** The forms of each entity type in these lines, by its name. */
+    /** Parses protocol lines into one schema for each entity type, keyed by its name. */
     public static SortedMap<String, EntitySchema> parse(Collection<String> lines) {
         SortedMap<String, EntitySchema> types = new TreeMap<>();
         for (String line : lines) {
@@ -64,7 +64,9 @@ public final class EntitySchema {
         return types;
     }
 
-    /** What a line describes, such as {@code event Added@2}; empty if that cannot be told. */
+    /**
+     * Returns what a line describes, such as {@code event Added@2}, or an empty string if the line is not understood.
+     */
     public static String subjectOf(String line) {
         Matcher parts = LINE_PATTERN.matcher(line);
         if (!parts.matches()) {
@@ -104,14 +106,15 @@ public final class EntitySchema {
             case "earlier event" -> legacyEvents.put(name, parseComponents(body));
             case "record" -> putOrMarkAmbiguous(records, name, parseComponents(body));
             case "enum" -> putOrMarkAmbiguous(enums, name, splitNames(body.substring(1, body.length() - 1), ","));
-            case "apply" -> {} // to be told from another is all it is for
+            case "apply" -> {} // only serves to make the lines of different apply versions differ
             case "family" -> putOrMarkAmbiguous(sealedTypes, name, splitNames(body.replaceFirst("^ = ", ""), "\\|"));
             default -> throw new AssertionError("Unhandled kind of protocol line: " + kind);
         }
     }
 
     /**
-     * A generic record has a line for each of its uses, and types of several classes may have one name. Then nothing can be said of the name.
+     * A generic record has one line for each parameterization, and different classes can have the same name. If the
+     * descriptions differ, the name is ambiguous and is excluded from comparisons.
      */
     private <T> void putOrMarkAmbiguous(Map<String, T> descriptions, String name, T description) {
         T other = descriptions.putIfAbsent(name, description);
@@ -120,7 +123,7 @@ public final class EntitySchema {
         }
     }
 
-    /** {@code @2 Content}, or {@code  Content}; of earlier ones only the version matters. */
+    /** Parses text such as {@code "@2 Content"} or {@code "Content"}. For a legacy state, only the version matters. */
     private void addState(String kind, String rest) {
         Matcher version = VERSION_PATTERN.matcher(rest);
         if (version.matches()) {
@@ -155,17 +158,19 @@ public final class EntitySchema {
         return Collections.unmodifiableSortedSet(names);
     }
 
-    /** The name of the entity type. */
     public String typeName() {
         return typeName;
     }
 
-    /** What they were read from, sorted. */
+    /** Returns the protocol lines of this schema, sorted. */
     public List<String> lines() {
         return List.copyOf(lines);
     }
 
-    /** Whether a type has the name and meaning of a plain value, such as {@code Duration}: the application may have a type of that name. */
+    /**
+     * Returns whether a type is a built-in scalar, such as {@code Duration}, and not an application type with the same
+     * name.
+     */
     boolean isScalar(SchemaType type) {
         return ScalarTypes.isScalar(type.name())
                 && !records.containsKey(type.name())
@@ -173,7 +178,7 @@ public final class EntitySchema {
                 && !sealedTypes.containsKey(type.name());
     }
 
-    /** The lines about what is stored, and about everything in it. */
+    /** Returns the lines that describe the stored events or state, and all types that they contain. */
     public List<String> storedDataLines() {
         SortedSet<String> reachable = new TreeSet<>();
         events.values()
@@ -207,17 +212,16 @@ public final class EntitySchema {
         }
     }
 
-    /** Whether entities of the type store events. */
     public boolean isEventSourced() {
         return !events.isEmpty();
     }
 
-    /** Whether entities of the type store anything. */
+    /** Returns whether the entity type stores events or state. */
     public boolean isPersistent() {
         return !states.isEmpty();
     }
 
-    /** The plain names of what is stored in a version that {@code reader} cannot read, though it stores an earlier one. */
+    /** Returns the unversioned names of the events or state for which {@code reader} has only another version. */
     public List<String> findUnreadableNewVersions(EntitySchema reader) {
         SortedSet<String> names = new TreeSet<>();
         SortedSet<String> known = new TreeSet<>();
@@ -232,7 +236,7 @@ public final class EntitySchema {
         return List.copyOf(names);
     }
 
-    /** The name without its version. */
+    /** Removes the version suffix from a wire name. */
     public static String stripVersion(String name) {
         return name.replaceFirst("@\\d+$", "");
     }
@@ -241,36 +245,35 @@ public final class EntitySchema {
         return requests;
     }
 
-    /** The names of the requests that this release accepts, including those that it upcasts. */
+    /** Returns the names of the requests that this release accepts, including those that it upcasts. */
     public SortedSet<String> readableRequestNames() {
         SortedSet<String> names = new TreeSet<>(requests.keySet());
         names.addAll(legacyRequests.keySet());
         return names;
     }
 
-    /** The form in which a request is read; null if this release neither handles nor upcasts it. */
+    /** Returns the schema of a request, or null if this release neither handles nor upcasts it. */
     @Nullable
     RequestSchema findReadableRequest(String name) {
         RequestSchema current = requests.get(name);
         return current == null ? legacyRequests.get(name) : current;
     }
 
-    /** Whether this is the protocol of a workflow. */
     public boolean isWorkflow() {
         return requests.containsKey("Workflow.Start");
     }
 
-    /** What is written, by its stored name. */
+    /** Returns the components of the events that this release writes, by stored name. */
     SortedMap<String, Map<String, SchemaType>> events() {
         return events;
     }
 
-    /** What is written, by its stored name. */
+    /** Returns the type of the state that this release writes, by stored name. */
     SortedMap<String, SchemaType> states() {
         return states;
     }
 
-    /** The components of a stored event in the form that is read; null if it cannot be read. */
+    /** Returns the components of a current or legacy event, or null if this release cannot read it. */
     @Nullable
     Map<String, SchemaType> findReadableEvent(String name) {
         Map<String, SchemaType> current = events.get(name);
@@ -281,19 +284,19 @@ public final class EntitySchema {
         return legacyStates.contains(name);
     }
 
-    /** The components of a record; null if there is none of the name, or more than one. */
+    /** Returns the components of a record, or null if the name is unknown or ambiguous. */
     @Nullable
     Map<String, SchemaType> recordComponents(String name) {
         return ambiguousNames.contains(name) ? null : records.get(name);
     }
 
-    /** The constants of an enum; null if there is none of the name, or more than one. */
+    /** Returns the constants of an enum, or null if the name is unknown or ambiguous. */
     @Nullable
     SortedSet<String> enumConstants(String name) {
         return ambiguousNames.contains(name) ? null : enums.get(name);
     }
 
-    /** The members of a sealed family; null if there is none of the name, or more than one. */
+    /** Returns the subtypes of a sealed type, or null if the name is unknown or ambiguous. */
     @Nullable
     SortedSet<String> sealedSubtypes(String name) {
         return ambiguousNames.contains(name) ? null : sealedTypes.get(name);

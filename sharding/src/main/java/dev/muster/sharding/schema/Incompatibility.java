@@ -1,18 +1,18 @@
 package dev.muster.sharding.schema;
 
 /**
- * Something that one release writes and another cannot read.
+ * Data that one release writes and another cannot read.
  *
- * @param severity how much of it
- * @param description what it is, without the entity type
- * @param remedy what to write in Java
+ * @param severity which values are affected
+ * @param description what cannot be read, without the name of the entity type
+ * @param remedy the code change that fixes it
  */
 public record Incompatibility(Severity severity, String description, String remedy) {
-    /** How much cannot be read. */
+    /** Which values cannot be read. */
     public enum Severity {
-        /** Numbers that are too large for the reader's type, or more exact. */
+        /** Numbers that are too large or too precise for the reader's type. */
         NUMERIC_NARROWING,
-        /** Some values: those that the reader does not know. */
+        /** Only some values, such as an enum constant that the reader lacks. */
         SOME_VALUES,
         /** All values, or nearly all. */
         ALL_VALUES

@@ -10,14 +10,16 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/** Whether a release reads one stored value as it was meant. It ignores unknown components, except in a request, where they must be empty. */
+/**
+ * Checks whether another release, given by its schema, can read a specific encoded value without changing its meaning.
+ * Unknown components are ignored, except in a request, where they must be empty.
+ */
 public final class ReadabilityChecker {
     private static final String TYPE_PROPERTY = "@type";
 
     private final EntitySchema reader;
     private final boolean isStrict;
 
-    /** By that release. */
     public ReadabilityChecker(EntitySchema reader) {
         this(reader, false);
     }
@@ -27,7 +29,7 @@ public final class ReadabilityChecker {
         this.isStrict = isStrict;
     }
 
-    /** The part of a request that makes the release refuse it; empty if it accepts the request. */
+    /** Describes the part of a request that makes the release reject it; empty if it accepts the request. */
     public Optional<String> findUnreadableInRequest(String name, JsonNode request) {
         EntitySchema.RequestSchema requestSchema = reader.findReadableRequest(name);
         String label = "the request " + name + " of " + reader.typeName();
@@ -38,7 +40,10 @@ public final class ReadabilityChecker {
                         .map(part -> part + " in " + label);
     }
 
-    /** The part of a reply that the release cannot decode; empty if it can, or if it does not have the request and so never gets the reply. */
+    /**
+     * Describes the part of a reply that the release cannot decode. Empty if it can decode the reply, or if it lacks
+     * the request and so never receives the reply.
+     */
     public Optional<String> findUnreadableInReply(String requestName, JsonNode reply) {
         EntitySchema.RequestSchema requestSchema = reader.findReadableRequest(requestName);
         if (requestSchema == null) {
@@ -49,9 +54,9 @@ public final class ReadabilityChecker {
     }
 
     /**
-     * What it does not know in an event; empty if it reads it.
+     * Describes the part of an event that the release cannot read; empty if there is none.
      *
-     * @param name under which it is stored
+     * @param name the name under which the event is stored
      */
     public Optional<String> findUnreadableInEvent(String name, JsonNode event) {
         Map<String, SchemaType> components = reader.findReadableEvent(name);
@@ -59,9 +64,9 @@ public final class ReadabilityChecker {
     }
 
     /**
-     * What it does not know in a state; empty if it reads it.
+     * Describes the part of a state that the release cannot read; empty if there is none.
      *
-     * @param name under which it is stored
+     * @param name the name under which the state is stored
      */
     public Optional<String> findUnreadableInState(String name, JsonNode state) {
         SchemaType type = reader.states().get(name);
@@ -86,7 +91,10 @@ public final class ReadabilityChecker {
         });
     }
 
-    /** Whether a value is null, false, zero or empty. The decoder of requests skips an unknown component with such a value. */
+    /**
+     * Returns whether a value is null, false, zero or empty. The request decoder skips an unknown component that has
+     * such a value.
+     */
     public static boolean isEmptyValue(JsonNode value) {
         if (value.isNumber()) {
             return Double.isFinite(value.doubleValue()) && value.decimalValue().signum() == 0;

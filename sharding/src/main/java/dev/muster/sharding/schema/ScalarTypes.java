@@ -5,15 +5,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Which plain values can be read as values of another type. */
+/** The rules for reading a value of one scalar type, such as a number or a string, as another scalar type. */
 final class ScalarTypes {
     private static final int UNLIMITED_BITS = Integer.MAX_VALUE;
 
-    /** How many bits a whole number of the type may have. */
+    /** The width in bits of each integral type. */
     private static final Map<String, Integer> INTEGRAL_BITS =
             Map.of("byte", 8, "short", 16, "int", 32, "long", 64, "BigInteger", UNLIMITED_BITS);
 
-    /** Whole numbers of how many bits the type holds exactly. */
+    /** For each fractional type, the width in bits of the integers that it represents exactly. */
     private static final Map<String, Integer> SIGNIFICAND_BITS =
             Map.of("float", 24, "double", 53, "BigDecimal", UNLIMITED_BITS);
 
@@ -74,12 +74,12 @@ final class ScalarTypes {
         return INTEGRAL_BITS.containsKey(unboxedName) || SIGNIFICAND_BITS.containsKey(unboxedName);
     }
 
-    /** How many bits a number of a whole type may have, with its sign. */
+    /** Returns the width of an integral type including the sign bit, or 0 for any other type. */
     static int integralBits(String unboxedName) {
         return INTEGRAL_BITS.getOrDefault(unboxedName, 0);
     }
 
-    /** How much is lost when values of one type are read as another; empty if nothing. */
+    /** Returns which values cannot be read when one type is decoded as another; empty if all can. */
     static Optional<Severity> conversionLoss(String writtenType, String readType) {
         String from = unbox(writtenType);
         String to = unbox(readType);

@@ -13,7 +13,10 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What one release cannot read of what another one writes, for one entity type. Not thread safe. */
+/**
+ * Compares two releases' schemas of one entity type, and finds what the reader cannot read of the data that the writer
+ * produces. Not thread safe.
+ */
 @Pure
 public final class SchemaComparison {
     private static final String NEW_VERSION_REMEDY =
@@ -27,13 +30,17 @@ public final class SchemaComparison {
     private final List<Incompatibility> incompatibilities = new ArrayList<>();
     private final Set<String> visitedTypePairs = new HashSet<>();
 
-    /** Whether the reader has ignored a component, which is harmless in an event but makes it refuse a request. */
+    /**
+     * Whether the reader lacks a written component. That is harmless in an event, but makes the reader reject a
+     * request.
+     */
     private boolean hasUnreadComponent;
 
     /**
-     * Between two releases.
+     * Creates a comparison.
      *
-     * @param isExplicitName whether a new component of that name surely has not taken the place of another one
+     * @param isExplicitName tests whether a new component or request has an explicit wire name, in which case it is not
+     *     reported as a probable rename
      */
     public SchemaComparison(EntitySchema writer, EntitySchema reader, Predicate<String> isExplicitName) {
         this.writer = writer;
@@ -41,7 +48,10 @@ public final class SchemaComparison {
         this.isExplicitName = isExplicitName;
     }
 
-    /** What of the stored events and states the reader would lose. States that are computed from events do not count. */
+    /**
+     * Returns the stored events and states that the reader would lose. The state of an event-sourced entity is ignored,
+     * because it is recomputed from the events.
+     */
     public List<Incompatibility> compareStoredData() {
         incompatibilities.clear();
         visitedTypePairs.clear();
@@ -74,7 +84,8 @@ public final class SchemaComparison {
     }
 
     /**
-     * What of the writer's requests the reader cannot read. Those that it does not know at all do not count, unless they have probably been renamed.
+     * Returns the writer's requests that the reader cannot read. Requests that the reader does not have at all are
+     * ignored, unless they have probably been renamed.
      */
     public List<Incompatibility> compareRequests() {
         forEachCommonRequest((name, written, read) -> compareComponents(
@@ -95,7 +106,7 @@ public final class SchemaComparison {
         return List.copyOf(incompatibilities);
     }
 
-    /** What of the writer's replies the reader cannot read, where it knows the request. */
+    /** Returns the writer's replies that the reader cannot read, for the requests that both have. */
     public List<Incompatibility> compareReplies() {
         forEachCommonRequest((name, written, read) -> compareTypes(
                 new Location("the reply to " + name, "give the new request a name of its own"),
@@ -104,7 +115,10 @@ public final class SchemaComparison {
         return List.copyOf(incompatibilities);
     }
 
-    /** Whether the reader accepts every value of a request that the writer may have stored. False if either does not have the request. */
+    /**
+     * Returns whether the reader accepts every value of a request that the writer may have stored. False if either
+     * lacks the request.
+     */
     public boolean canReadEveryRequestValue(String name) {
         EntitySchema.RequestSchema written = writer.findReadableRequest(name);
         EntitySchema.RequestSchema read = reader.findReadableRequest(name);
@@ -118,7 +132,10 @@ public final class SchemaComparison {
         return incompatibilities.isEmpty() && !hasUnreadComponent;
     }
 
-    /** Whether the reader decodes every reply to a request that the writer may have stored. True if either does not have the request. */
+    /**
+     * Returns whether the reader can decode every reply to a request that the writer may have stored. True if either
+     * lacks the request.
+     */
     public boolean canReadEveryReplyValue(String name) {
         EntitySchema.RequestSchema written = writer.findReadableRequest(name);
         EntitySchema.RequestSchema read = reader.findReadableRequest(name);
@@ -163,7 +180,7 @@ public final class SchemaComparison {
                 EntitySchema.stripVersion(name), upcastMethodName, upcastMethodName.replace("up", "down"));
     }
 
-    /** Where a value stands, in words, and what helps if it cannot be read. */
+    /** Describes where a value occurs, and the remedy to suggest if it cannot be read. */
     private record Location(String description, String remedy) {
         Location component(String name) {
             return new Location("component " + name + " of " + description, remedy);
@@ -199,7 +216,9 @@ public final class SchemaComparison {
         });
     }
 
-    /** What is new and has the same form may be the old one under another name. */
+    /**
+     * Finds a name that only the reader has and that has the same type, and so may be the old entry under a new name.
+     */
     private <T> Optional<String> findRenameCandidate(Map<String, T> written, T writtenType, Map<String, T> read) {
         return read.entrySet().stream()
                 .filter(component -> !written.containsKey(component.getKey()))

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A type as a line of a protocol names it, such as {@code Map<String, Item[]>}.
+ * A reference to a type in a protocol line, such as {@code Map<String, Item[]>}.
  *
- * @param name the name without arguments; {@value #ARRAY} for an array, whose argument is the type of its elements
- * @param nullability what a Kotlin property declares; it is not part of the type's identity or text
+ * @param name the name without type arguments; {@value #ARRAY} for an array, whose only argument is its element type
+ * @param nullability the nullability that a Kotlin property declares; ignored by {@code equals} and {@code toString}
  */
 record SchemaType(String name, List<SchemaType> arguments, Nullability nullability) {
     private static final String ARRAY = "[]";
@@ -51,7 +51,7 @@ record SchemaType(String name, List<SchemaType> arguments, Nullability nullabili
         return new SchemaType(trimmed.substring(0, open), arguments);
     }
 
-    /** The parts between commas that are not within angle brackets. */
+    /** Splits text at the commas that are outside angle brackets. */
     static List<String> splitTopLevel(String text) {
         List<String> parts = new ArrayList<>();
         int depth = 0;
@@ -74,7 +74,10 @@ record SchemaType(String name, List<SchemaType> arguments, Nullability nullabili
         return parts;
     }
 
-    /** Whether it is a list, a set or an array; an array of bytes is not, as it is stored as one value. */
+    /**
+     * Returns whether this is a collection or an array. A byte array does not count, because it is encoded as a single
+     * value.
+     */
     boolean isSequence() {
         return SEQUENCE_NAMES.contains(name) && arguments.size() == 1 && !isByteArray();
     }

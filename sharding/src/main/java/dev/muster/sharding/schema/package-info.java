@@ -1,6 +1,4 @@
-/**
- * Descriptions of a release's messages and stored data, and the rules that decide whether another release can read them.
- */
+/** Schemas of a release's messages and stored data, and the rules that decide whether another release can read them. */
 @NullMarked
 package dev.muster.sharding.schema;
 

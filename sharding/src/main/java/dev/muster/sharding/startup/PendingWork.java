@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What the stored ledger of one entity says about its messages and reminders. */
+/** The pending outbox messages and reminders of one entity, and its inbox, as read from its stored delivery state. */
 final class PendingWork {
     private final SortedMap<Long, OutgoingMessage> messages = new TreeMap<>();
     private final SortedMap<String, Reminder> reminders = new TreeMap<>();
@@ -45,7 +45,7 @@ final class PendingWork {
         }
     }
 
-    /** The outbox, which includes messages that were answered if the entity has not stored that yet. */
+    /** Returns the outbox. It includes messages whose reply has arrived if the entity has not stored that fact yet. */
     Collection<OutgoingMessage> messages() {
         return messages.values();
     }
@@ -54,12 +54,15 @@ final class PendingWork {
         return reminders.values();
     }
 
-    /** Distinguishes the messages of this entity from those of an erased one with the same id. */
+    /**
+     * Returns the generation, which distinguishes this entity's messages from those of an erased entity with the same
+     * id.
+     */
     long generation() {
         return generation;
     }
 
-    /** The latest message that this entity has handled from a sender, with its reply. */
+    /** Returns the latest message that this entity has handled from a sender, together with its reply. */
     Optional<HandledMessage> lastHandled(OutboxMessageKey.Origin sender) {
         return Optional.ofNullable(inbox.get(sender));
     }

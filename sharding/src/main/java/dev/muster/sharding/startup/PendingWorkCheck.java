@@ -37,17 +37,21 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 
 /**
- * Looks for a pending message, reminder or workflow that the starting release could not finish.
+ * Searches the store for a pending message, reminder or workflow that the starting release could not finish.
  *
- * <p>An event stays in the store for good, so the contract alone decides whether a release can read it. A request is different: any request may be
- * stored, most never are, and one that is stored goes away once it is handled. So comparing the protocols only yields the requests and types that
- * are <em>at risk</em>. If there are none, which is the usual case, nothing is read. Otherwise the wake-up schedules lead to the entities with pending
+ * <p>An event stays in the store permanently, so the release contract alone decides whether a release can read it.
+ * Requests are different: any request may be stored, most never are, and a stored one is removed once it has been
+ * handled. Comparing the protocols therefore yields only the requests and types that are <em>at risk</em>. If there are
+ * none, which is the usual case, nothing is read. Otherwise, the wake-up schedules identify the entities with pending
  * work, and their stored requests are decoded as this release would decode them.
  */
 final class PendingWorkCheck {
     private static final Logger LOG = OneLineLogger.of(PendingWorkCheck.class);
 
-    /** An entity with an unsent message is due within about a minute. The rest of this allows for clocks that differ. */
+    /**
+     * An entity with an unsent message is scheduled to wake up within about a minute. The remainder allows for clock
+     * skew.
+     */
     private static final Duration MESSAGE_HORIZON = Duration.ofHours(2);
 
     private final StoreScanner scanner;
@@ -56,17 +60,18 @@ final class PendingWorkCheck {
     private final Set<String> droppedTypes;
     private final int loweredLimitBytes;
 
-    /** By entity type, the requests of which this release may not accept every stored value. */
+    /** The requests that may have stored values that this release rejects, by entity type. */
     private final SortedMap<String, SortedSet<String>> changedRequests = new TreeMap<>();
 
-    /** By entity type, the requests to which this release may not decode every stored reply. */
+    /** The requests that may have stored replies that this release cannot decode, by entity type. */
     private final SortedMap<String, SortedSet<String>> changedReplies = new TreeMap<>();
 
     /**
-     * Compares the protocols, which reads nothing from the store.
+     * Compares the protocols, without reading from the store.
      *
-     * @param droppedTypes the types of the contract that this release does not have and that must have no pending work
-     * @param loweredLimitBytes the size limit for messages in bytes if it is lower than before; otherwise {@link Integer#MAX_VALUE}
+     * @param droppedTypes the types in the contract that this release lacks, and that therefore must have no pending
+     *     work
+     * @param loweredLimitBytes the message size limit if it is lower than before; otherwise {@link Integer#MAX_VALUE}
      */
     PendingWorkCheck(
             StoreScanner scanner,
@@ -100,15 +105,15 @@ final class PendingWorkCheck {
         }
     }
 
-    /** By entity type, the requests whose reply has changed so that a stored one may not be decodable. */
+    /** Returns the requests whose reply type has changed so that a stored reply may be unreadable, by entity type. */
     SortedMap<String, SortedSet<String>> changedReplies() {
         return changedReplies;
     }
 
     /**
-     * Returns the reason to refuse the release, with its remedy; empty if there is none.
+     * Returns the reason to reject the release, including the remedy; empty if there is none.
      *
-     * @param shardCountByType how many wake-up schedules a type may have
+     * @param shardCountByType gives the number of shards, and so of wake-up schedules, to scan for a type
      */
     Optional<String> findRejectionReason(ToIntFunction<String> shardCountByType) {
         if (droppedTypes.isEmpty()
@@ -136,7 +141,9 @@ final class PendingWorkCheck {
         return Optional.empty();
     }
 
-    /** A workflow that waits for a signal without a deadline is in no schedule, so the states are read. */
+    /**
+     * Scans the stored states, because a workflow that waits for a signal without a deadline is in no wake-up schedule.
+     */
     private Optional<String> findRunningWorkflow(EntitySchema type) {
         if (!droppedTypes.contains(type.typeName()) || !type.isWorkflow()) {
             return Optional.empty();
@@ -201,7 +208,10 @@ final class PendingWorkCheck {
                 : checkRequest(entity.type(), reminder.request(), description);
     }
 
-    /** The handler of a deferred reply gets the message and the reply, so both are decoded with the receiver's protocol. */
+    /**
+     * The handler of a deferred reply receives both the message and the reply, so both are decoded with the receiver's
+     * protocol.
+     */
     private Optional<String> checkDeferredReplyHandler(EntityName sender, DeferredOutboxReply deferred) {
         OutgoingMessage message = deferred.message();
         String receiverType = message.to().type();
@@ -221,7 +231,8 @@ final class PendingWorkCheck {
         EncodedValue request = message.message();
         String description = origin.sender() + " has an unanswered message " + request.name() + " to " + message.to();
         if (droppedTypes.contains(senderType)) {
-            // A sender stores up to a second late that it has the answer, so the receiver's inbox decides.
+            // A sender records a reply up to a second late, so the receiver's inbox decides whether the message was
+            // handled.
             boolean isHandled = findLastHandled(origin, message)
                     .filter(last -> last.number() >= message.number())
                     .isPresent();
@@ -236,7 +247,7 @@ final class PendingWorkCheck {
                             + " of " + request.cbor().size()
                             + " bytes. Keep the previous limit until the message has been delivered");
         }
-        // The receiver answers a resent message with the reply that it has stored.
+        // The receiver responds to a resent message with its stored reply.
         Supplier<Optional<EncodedReply>> storedReply = () -> findLastHandled(origin, message)
                 .filter(last -> last.number() == message.number())
                 .map(HandledMessage::answer);

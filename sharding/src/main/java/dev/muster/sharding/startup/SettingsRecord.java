@@ -7,9 +7,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The settings that the data in a store was written with. Each value belongs to a scope, which is an entity type or the log of durable keys, so
- * applications with different types can share a store. The stored form is one line for each value, {@code scope key=value}. Keys that this version
- * does not know are kept.
+ * The settings that the data in a store was written with. Each value belongs to a scope, which is an entity type or the
+ * log of durable keys, so applications with different types can share a store. The stored form has one line for each
+ * value, {@code scope key=value}. Unknown keys are preserved.
  *
  * @param values keyed by the scope and the key, separated by a space
  */

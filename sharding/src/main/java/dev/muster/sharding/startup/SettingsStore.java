@@ -18,8 +18,9 @@ import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
 
 /**
- * Keeps the {@link SettingsRecord} in the table of states, under an id that no entity can have. It is separate from the release contract, because
- * older versions of Muster rewrite that without the lines that they do not know. Calls block.
+ * Keeps the {@link SettingsRecord} in the durable state store, under a persistence id that no entity can have. It is
+ * separate from the release contract, because older versions of Muster drop unknown lines when they rewrite the
+ * contract. All methods block.
  */
 final class SettingsStore {
     private static final String PERSISTENCE_ID = "muster settings|";
@@ -35,13 +36,16 @@ final class SettingsStore {
         this.scanner = scanner;
     }
 
-    /** Reads the record without taking its fence. */
+    /** Reads the record without taking its write fence. */
     SettingsRecord read() {
         return withRetries(() ->
                 scanner.readState(PERSISTENCE_ID).map(SettingsStore::decode).orElse(SettingsRecord.EMPTY));
     }
 
-    /** Replaces the record atomically, and writes nothing if {@code change} leaves it as it is. The function may run several times. */
+    /**
+     * Updates the record atomically, and skips the write if {@code change} leaves it unchanged. The function may run
+     * several times.
+     */
     void update(UnaryOperator<SettingsRecord> change) {
         withRetries(() -> {
             SettingsRecord current = read();
@@ -49,7 +53,7 @@ final class SettingsStore {
         });
     }
 
-    /** Reading takes the fence, so the write fails if another node has read the record since. */
+    /** This read takes the write fence, so the write fails if another node has taken the fence since. */
     private SettingsRecord readAndReplace(UnaryOperator<SettingsRecord> change) {
         DurableStateUpdateStore<Object> states = TypeStorage.durableStateStore(system);
         GetObjectResult<Object> found = await(states.getObject(PERSISTENCE_ID));
@@ -65,7 +69,10 @@ final class SettingsStore {
         return SettingsRecord.parse(new String(stored.state().cbor().bytes(), StandardCharsets.UTF_8));
     }
 
-    /** Nodes that start together take the fence from each other, and the store itself may still be starting. */
+    /**
+     * Retries because nodes that start together take the fence from each other, and because the store may still be
+     * starting.
+     */
     private static SettingsRecord withRetries(Supplier<SettingsRecord> attempt) {
         long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (true) {

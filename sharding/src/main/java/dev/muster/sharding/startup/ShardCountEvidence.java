@@ -10,14 +10,15 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Infers the number of shards from the data of a store that does not record it. Wake-up schedules and lists of remembered entities are stored per
- * shard, so each entity in them rules out the numbers that would put it into another shard. They are also the only data that depends on the number.
+ * Infers the number of shards from the data in a store that has no record of it. Wake-up schedules and remembered
+ * entities are stored per shard, so each entity in them rules out every shard count that would map it to another shard.
+ * No other stored data depends on the shard count.
  */
 final class ShardCountEvidence {
     /** The highest value of {@code muster.shards}. */
     static final int MAX_SHARDS = 4096;
 
-    /** The entities of one shard rule out little more than a few of them do. */
+    /** A few entities of a shard rule out almost as many shard counts as all of them would. */
     private static final int SAMPLES_PER_SHARD = 16;
 
     private final Queue<ShardAssignment> samples = new ConcurrentLinkedQueue<>();
@@ -25,8 +26,9 @@ final class ShardCountEvidence {
     private record ShardAssignment(String entityId, int shard) {}
 
     /**
-     * Samples the entities that are listed in the shards below {@code shardsToScan}. The shards above the expected number matter too: if the store was
-     * written with a multiple of it, all entities in the lower ones fit.
+     * Samples the entities that are listed in the first {@code shardsToScan} shards. Shards beyond the expected count
+     * matter too: if the store was written with a multiple of that count, all entities in the lower shards are
+     * consistent with it.
      */
     void collectSamples(StoreScanner scanner, int shardsToScan, IntFunction<Collection<String>> entitiesInShard) {
         Optional<Object> unused = scanner.findFirstInParallel(range(0, shardsToScan), shard -> {
@@ -37,13 +39,13 @@ final class ShardCountEvidence {
         });
     }
 
-    /** Whether every entity is listed in the shard that it has with this number of shards. */
+    /** Returns whether this shard count maps every sampled entity to the shard that lists it. */
     boolean isConsistentWith(int shardCount) {
         return samples.stream()
                 .allMatch(entity -> ShardId.of(entity.entityId(), shardCount).number() == entity.shard());
     }
 
-    /** The numbers that fit, in ascending order; none if the store has been used with several. */
+    /** Returns the consistent shard counts in ascending order; empty if the store has been used with several counts. */
     List<Integer> consistentShardCounts() {
         return range(1, MAX_SHARDS + 1).stream().filter(this::isConsistentWith).toList();
     }

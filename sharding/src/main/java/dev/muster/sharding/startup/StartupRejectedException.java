@@ -1,6 +1,6 @@
 package dev.muster.sharding.startup;
 
-/** The node must not start on its store. The message gives the cause and the remedy. */
+/** Thrown when a node must not start on its store. The message gives the cause and the remedy. */
 public final class StartupRejectedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -29,18 +29,23 @@ import org.apache.pekko.cluster.Member;
 import org.slf4j.Logger;
 
 /**
- * Refuses the start of a node that would strand stored data, because a setting differs from the one that the data was written with, or because its
- * release cannot finish pending work. Events and states are checked by the {@link ReleaseContract}.
+ * Rejects the start of a node that would strand stored data, either because a setting differs from the one that the
+ * data was written with, or because its release cannot finish pending work. Events and states are checked separately,
+ * by the {@link ReleaseContract}.
  *
- * <p>The checks run {@linkplain #checkBeforeJoin before the node joins}, so that a refused node has had no effect on the cluster. They are completed
- * {@linkplain #checkAfterJoin once it is up}, for three reasons. Members of another release only now stop storing requests that this one cannot read. Only
- * now is it known whether another member hosts a type that this node lacks. And only now has the cluster confirmed the number of shards, so that a
- * misconfigured node cannot record a wrong one.
+ * <p>The checks run {@linkplain #checkBeforeJoin before the node joins}, so that a rejected node has no effect on the
+ * cluster. They are completed {@linkplain #checkAfterJoin once the node is up}, for three reasons:
  *
- * <p>Calls block. Not thread safe.
+ * <ul>
+ *   <li>Only then do members of another release stop storing requests that this release cannot read.
+ *   <li>Only then is it known whether another member hosts a type that this node lacks.
+ *   <li>Only then has the cluster confirmed the number of shards, so a misconfigured node cannot record a wrong one.
+ * </ul>
+ *
+ * <p>The checks block. Not thread safe.
  */
 public final class StoreChecks {
-    /** The types whose pending work this release abandons. */
+    /** The setting that lists the types whose pending work this release abandons. */
     static final String RETIRED_TYPES = "muster.retired-types";
 
     private static final String CHANGED_SETTINGS = "muster.changed-settings";
@@ -50,10 +55,15 @@ public final class StoreChecks {
     private static final String EVENT_LOG = "muster.persistence.cassandra.journal.event-log";
     private static final List<String> CHANGEABLE_SETTINGS = List.of(SHARDS, CLUSTER_NAME, EVENT_LOG);
 
-    /** The name of the cluster that hosts a type; empty once it has dropped the type with nothing pending. */
+    /**
+     * The key for the name of the cluster that hosts a type. The value is empty once the cluster has dropped the type
+     * with no pending work.
+     */
     private static final String HOSTED_BY = "hosted-by";
 
-    /** The scope of the log of durable keys. No entity type has a colon in its name. */
+    /**
+     * The scope for the log of durable keys. It cannot clash with an entity type, whose name never contains a colon.
+     */
     private static final String DURABLE_KEYS_SCOPE = "muster:durable-keys";
 
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
@@ -72,16 +82,15 @@ public final class StoreChecks {
     private final Collection<TypeProtocol> protocols;
     private final SortedSet<String> rememberedTypes = new TreeSet<>();
 
-    /** The types of this node that have something in the store. */
+    /** The types of this node that keep data in the store, because they are persistent or remember their entities. */
     private final SortedMap<String, TypeProtocol> storedTypes = new TreeMap<>();
 
-    /** The contract as it was checked before the join. */
     private ReleaseContract contractBeforeJoin = ReleaseContract.EMPTY;
 
     /**
-     * For a node that uses a store and already hosts its entity types.
+     * Creates the checks for a node that uses a store and has already registered its entity types.
      *
-     * @param durableLogIds maps the name of a cluster to the persistence id of its log of durable keys
+     * @param durableLogIds maps a cluster name to the persistence id of its log of durable keys
      */
     public StoreChecks(
             ActorSystem system,
@@ -107,9 +116,10 @@ public final class StoreChecks {
     }
 
     /**
-     * Validates the two settings by which a release accepts what would otherwise be refused.
+     * Validates {@code muster.changed-settings} and {@code muster.retired-types}, the two settings that override these
+     * checks.
      *
-     * @throws IllegalArgumentException if one has an entry that cannot be meant
+     * @throws IllegalArgumentException if either has an invalid entry
      */
     public static void validateConfig(Config config, List<EntityType<?>> entityTypes) {
         for (String key : config.getStringList(CHANGED_SETTINGS)) {
@@ -127,10 +137,10 @@ public final class StoreChecks {
     }
 
     /**
-     * Runs the checks that need no cluster.
+     * Runs the checks that do not need the cluster.
      *
-     * @param contract as it is before this release is added to it
-     * @throws StartupRejectedException with the cause and the remedy
+     * @param contract the contract before this release is added to it
+     * @throws StartupRejectedException if a check fails
      */
     public void checkBeforeJoin(ReleaseContract contract) {
         contractBeforeJoin = contract;
@@ -148,7 +158,7 @@ public final class StoreChecks {
                         type,
                         requests));
         if (contract.types().isEmpty()) {
-            // This tells the nodes that start together with this one that the store has no older data to examine.
+            // Nodes that start together with this one can then see that the store has no older data to scan.
             settingsStore.update(this::withLocalTypes);
         }
     }
@@ -156,8 +166,8 @@ public final class StoreChecks {
     /**
      * Completes the checks, and records the settings of this node.
      *
-     * @param contract as it is now that the node is up
-     * @throws StartupRejectedException with the cause and the remedy
+     * @param contract the contract now that the node is up
+     * @throws StartupRejectedException if a check fails
      */
     public void checkAfterJoin(ReleaseContract contract) {
         SettingsRecord record = settingsStore.read();
@@ -185,7 +195,7 @@ public final class StoreChecks {
         });
     }
 
-    /** Leaves out the absent types, which may belong to a newer release that is still being rolled out. */
+    /** Excludes the absent types, which may belong to a newer release that is still being rolled out. */
     private Set<String> findDroppedTypesBeforeJoin(SettingsRecord record) {
         return findDroppedTypes(
                 contractBeforeJoin,
@@ -211,7 +221,7 @@ public final class StoreChecks {
         }
     }
 
-    /** The types of this cluster that this release neither has nor retires. */
+    /** Returns this cluster's types that this release neither hosts nor retires, and that match {@code condition}. */
     private Set<String> findDroppedTypes(ReleaseContract contract, SettingsRecord record, Predicate<String> condition) {
         Set<String> dropped = new TreeSet<>(contract.types().keySet());
         dropped.removeAll(storedTypes.keySet());
@@ -247,7 +257,7 @@ public final class StoreChecks {
         }
     }
 
-    /** The settings that must keep their value while a type has stored data. */
+    /** Returns the settings that must keep their value while a type has stored data. */
     private Map<String, String> fixedSettings(TypeProtocol protocol) {
         SortedMap<String, String> values = new TreeMap<>();
         values.put(SHARDS, Integer.toString(shards));
@@ -272,7 +282,7 @@ public final class StoreChecks {
                 + CHANGED_SETTINGS + " instead");
     }
 
-    /** Where the record does not vouch for the number of shards, the data has to. */
+    /** Checks the shard count against the stored data for each type whose recorded count is missing or different. */
     private void requireShardCountMatchesData(ReleaseContract contract, SettingsRecord record) {
         ShardCountEvidence evidence = new ShardCountEvidence();
         for (String type : storedTypes.keySet()) {
@@ -280,7 +290,7 @@ public final class StoreChecks {
             if (stored.equals(Optional.of(Integer.toString(shards)))) {
                 continue;
             }
-            // A new store cannot be told from one that is older than contracts, and must not pay for a full search.
+            // A new store looks the same as one that predates release contracts, and must not pay for a full scan.
             boolean isProbablyNew =
                     contract.types().isEmpty() || record.get(type, HOSTED_BY).isPresent();
             int shardsToScan = stored.map(Integer::parseInt)
@@ -352,7 +362,10 @@ public final class StoreChecks {
         return scanner.hasEvents(durableLogIds.apply(cluster));
     }
 
-    /** Whether members of another release may have stored, since the first check, what this one cannot read. */
+    /**
+     * Returns whether this is the oldest member of its release in a mixed cluster. If so, members of the other release
+     * may have stored requests that it cannot read since the check before the join.
+     */
     private boolean isFirstMemberOfNewRelease() {
         Member self = Cluster.get(system).selfMember();
         List<Member> others = otherMembers();

@@ -29,8 +29,9 @@ import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
- * Reads wake-up schedules, lists of remembered entities and ledgers straight from the store. It takes no fence and needs no entity class, so it can run
- * beside a live cluster. Calls block, and throw {@link IllegalStateException} when the store keeps failing. Thread safe.
+ * Reads wake-up schedules, remembered entities and delivery states directly from the store. It takes no write fences
+ * and needs no entity classes, so it can run next to a live cluster. Methods block, and throw
+ * {@link IllegalStateException} if the store keeps failing. Thread safe.
  */
 final class StoreScanner {
     /** Each read is a round trip to the store, so several are kept in flight. */
@@ -44,16 +45,19 @@ final class StoreScanner {
     private final Duration retryTimeout;
 
     /**
-     * Takes a new reader for each task, because a reader has a deadline.
+     * Creates a scanner that opens a new view for each read, because a view has a deadline.
      *
-     * @param retryTimeout how long a failing read is repeated
+     * @param retryTimeout how long a failing read is retried
      */
     StoreScanner(Supplier<StoreView> viewFactory, Duration retryTimeout) {
         this.viewFactory = viewFactory;
         this.retryTimeout = retryTimeout;
     }
 
-    /** The wake-up time in epoch milliseconds of each entity in a shard's schedule. Every entity with a reminder or an unsent message is in it. */
+    /**
+     * Returns the wake-up time, in epoch milliseconds, of each entity in a shard's schedule. The schedule contains
+     * every entity that has a reminder or an unsent message.
+     */
     SortedMap<String, Long> readWakeupSchedule(String type, int shard) {
         SortedMap<String, Long> wakeups = new TreeMap<>();
         for (Object stored : readSnapshotAndEvents(WakeupScheduleActor.persistenceId(type, shard), true)) {
@@ -63,7 +67,6 @@ final class StoreScanner {
         return wakeups;
     }
 
-    /** The remembered entities of a shard. */
     Set<String> readRememberedEntities(String type, int shard) {
         Set<String> ids = new TreeSet<>();
         for (Object stored : readSnapshotAndEvents(RememberedEntitiesActor.persistenceId(type, shard), false)) {
@@ -74,7 +77,10 @@ final class StoreScanner {
         return ids;
     }
 
-    /** The newest snapshot and the events after it. It starts over if the owner has deleted some of them in between. */
+    /**
+     * Returns the newest snapshot followed by the later events. Starts over if the shard's owner has deleted some of
+     * those events in the meantime.
+     */
     private List<Object> readSnapshotAndEvents(String persistenceId, boolean startsWithSnapshot) {
         return readWithRetries(view -> {
             for (int attempt = 1; ; attempt++) {
@@ -95,7 +101,6 @@ final class StoreScanner {
         });
     }
 
-    /** The pending messages and reminders of one entity. */
     PendingWork readPendingWork(EntitySchema type, String entityId) {
         String persistenceId = TypeStorage.persistenceIdOf(type.typeName(), entityId);
         if (!type.isEventSourced()) {
@@ -110,17 +115,19 @@ final class StoreScanner {
         return PendingWork.of(parts);
     }
 
-    /** The stored state of a durable entity or a workflow; empty if there is none. */
+    /** Returns the stored state of a durable entity or a workflow; empty if there is none. */
     Optional<StoredState> readState(String persistenceId) {
         return readWithRetries(view -> view.readState(persistenceId)).map(StoredState.class::cast);
     }
 
-    /** Whether any event was ever stored under an id. */
+    /** Returns whether any event was ever stored under a persistence id. */
     boolean hasEvents(String persistenceId) {
         return readWithRetries(view -> view.readHighestSequenceNr(persistenceId)) > 0;
     }
 
-    /** The first result of {@code check} for the persistence ids of a durable type. */
+    /**
+     * Applies {@code check} to the persistence ids of a durable entity type, and returns the first non-empty result.
+     */
     <T> Optional<T> findInStates(String type, Function<String, Optional<T>> check) {
         Optional<String> position = Optional.empty();
         do {
@@ -135,7 +142,10 @@ final class StoreScanner {
         return Optional.empty();
     }
 
-    /** Applies {@code check} to the items in parallel, and returns the first result in their order. It stops soon after there is one. */
+    /**
+     * Applies {@code check} to the items in parallel, and returns the first non-empty result in item order. The
+     * remaining checks are then canceled.
+     */
     <I, T> Optional<T> findFirstInParallel(List<I> items, Function<I, Optional<T>> check) {
         ExecutorService pool = Executors.newFixedThreadPool(THREADS, task -> {
             Thread thread = new Thread(task, "muster-store-scan");
@@ -173,7 +183,10 @@ final class StoreScanner {
         return highestSequenceNr;
     }
 
-    /** A scan consists of thousands of reads, so one that fails or times out is repeated. The task must have no side effects. */
+    /**
+     * Retries a read that fails or times out, because a scan consists of thousands of reads. The task must have no side
+     * effects.
+     */
     private <T> T readWithRetries(Function<StoreView, T> task) {
         long deadlineNanos = System.nanoTime() + retryTimeout.toNanos();
         while (true) {

@@ -1,4 +1,7 @@
-/** The checks of a starting node against its store: the settings that stored data depends on, and pending work that the release could not finish. */
+/**
+ * The checks that a starting node runs against its store. They reject changed settings that stored data depends on, and
+ * pending work that the release could not finish.
+ */
 @NullMarked
 package dev.muster.sharding.startup;
 

@@ -11,8 +11,8 @@ import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
- * Reads the stored ledger of an event-sourced entity without its class and without taking its fence, so the entity may be live on another node, or
- * of a type that this release does not have.
+ * Reads the stored delivery state of an event-sourced entity without its class and without taking its journal fence.
+ * The entity may therefore be active on another node, or of a type that this release does not have.
  */
 public final class DeliveryStateReader {
     private static final int MAX_ATTEMPTS = 3;
@@ -24,9 +24,9 @@ public final class DeliveryStateReader {
     private DeliveryStateReader() {}
 
     /**
-     * Returns the parts of the ledger in the order in which they apply.
+     * Returns the parts of the delivery state in the order in which they must be applied.
      *
-     * @param snapshots returns the newest snapshot that is stored under an id
+     * @param snapshots returns the newest snapshot that is stored under an ID
      */
     public static List<DeliveryRecord> read(
             String typeName,

@@ -1,30 +1,37 @@
 package dev.muster.sharding.storage;
 
 /**
- * The sequence numbers of an entity that was erased. Its next life counts on from the next multiple of {@value #GENERATION_SPACING}. So a snapshot of an earlier life
- * is known, which can still turn up when the erasure was cut short, or a stalled owner saves it later. Events that are deleted because a snapshot has
- * them never end with such a number; where earlier releases deleted them, it is high enough to be next to impossible.
+ * The rules that encode erasures in sequence numbers. A generation is the life of an entity ID between two erasures. An
+ * erasure advances the sequence number to the next multiple of {@value #GENERATION_SPACING}, so a gap that ends at such
+ * a multiple marks the end of a generation. This identifies a snapshot of an earlier generation, which can remain if
+ * the erasure was interrupted or a stalled former owner saved it late.
+ *
+ * <p>Deleting events after a snapshot never stops at such a multiple. Earlier releases did not avoid those numbers, but
+ * the spacing is large enough to make a collision very unlikely.
  */
 final class EntityGenerations {
     static final long GENERATION_SPACING = 1 << 20;
 
     private EntityGenerations() {}
 
-    /** The number with which a life ends whose last event has this number. */
+    /** Returns the sequence number at which a generation ends, given that of its last event. */
     static long generationEnd(long lastSequenceNr) {
         return (lastSequenceNr / GENERATION_SPACING + 1) * GENERATION_SPACING;
     }
 
-    /** Up to which number events may be deleted, of those up to this one, while the entity lives. */
+    /**
+     * Returns the given limit for deleting old events, lowered by one if it would look like the end of a generation.
+     */
     static long adjustDeletionLimit(long sequenceNr) {
         return sequenceNr % GENERATION_SPACING == 0 ? sequenceNr - 1 : sequenceNr;
     }
 
     /**
-     * Whether a snapshot is of an earlier life.
+     * Returns whether the entity was erased after a snapshot was taken.
      *
      * @param snapshotNr the sequence number of the snapshot
-     * @param gapEndNr the number before the first event that is there after it; the highest number ever given, if there is none
+     * @param gapEndNr the number just before the first remaining event after the snapshot, or the highest number ever
+     *     used if there is no such event
      */
     static boolean hasGenerationEnded(long snapshotNr, long gapEndNr) {
         return gapEndNr > snapshotNr && gapEndNr % GENERATION_SPACING == 0;

@@ -11,34 +11,34 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores what one instance of an entity decides to keep. There is one read or write at a time; the entity's activation gets the outcome of each as
- * a {@link Report}. An implementation overrides only the methods that its kind of entity uses.
+ * The persistence of one entity instance. At most one read or write is in progress, and the entity's activation
+ * receives the result of each as a {@link Report}. An implementation overrides only the methods that its kind of entity
+ * uses.
  */
 public interface EntityStorage {
-    /** For entities that keep nothing. */
+    /** The storage of entities that are not persistent. */
     EntityStorage NONE = new EntityStorage() {};
 
-    /** Whose storage it is. Thread safe. */
+    /** The entity that this storage belongs to, and that receives its results. Thread safe. */
     interface Client extends RunningEntity {
-        /** Takes a {@link Report}. */
+        /** Enqueues a {@link Report} in the entity's mailbox. Returns false if the mailbox is closed. */
         boolean tell(Object message);
     }
 
-    /** What is read into, and what a snapshot is made of. */
+    /** The entity instance that recovery loads data into, and that snapshots are taken from. */
     interface Instance {
         EntityBehavior behavior();
 
-        /** What it remembers beside its state; null if it never had anything. */
+        /** Returns the tracker of the delivery state, or null if the entity has never had any. */
         @Nullable
         DeliveryTracker trackerIfPresent();
 
-        /** The same, which is made if there is none. */
         DeliveryTracker getOrCreateTracker();
 
-        /** Nothing of that is stored any more, or it is read anew. */
+        /** Drops the delivery state, because it was erased or is about to be read again. */
         void clearDeliveryState();
 
-        /** Takes what is stored of that. */
+        /** Applies delivery state that was read from the store. */
         default void restoreDeliveryState(DeliveryRecord stored) {
             if (!stored.isEmpty()) {
                 getOrCreateTracker().restore(stored);
@@ -46,72 +46,77 @@ public interface EntityStorage {
         }
     }
 
-    /** What came of the read or the write under way. */
+    /** The result of a read or a write. */
     record Report(
             EntityStorage from, Result result, @Nullable Throwable cause) {
-        /** Why it did not succeed. */
+        /** Returns the cause of a failure, or a placeholder exception if none was given. */
         public Throwable causeOrDefault() {
             return cause == null ? new IllegalStateException("no reason was given") : cause;
         }
     }
 
     /**
-     * What has been encoded, and waits to be written.
+     * A write that has been encoded but not started.
      *
-     * @param bytes of the events or the state
+     * @param bytes the encoded size of the events or the state
+     * @param startAction starts the write
      */
     record EncodedWrite(int bytes, Runnable startAction) {}
 
-    /** How it ended. */
+    /** How a read or a write ended. */
     enum Result {
         SUCCEEDED,
-        /** Nothing was written, and the entity may go on from what is stored. */
+        /** Nothing was written, and the entity can continue from its stored state. */
         REJECTED,
-        /** It is not known what is stored: perhaps another node has taken over. */
+        /** The stored state is unknown, and another node may have taken over the entity. */
         FAILED
     }
 
-    /** What it is, for people. */
+    /** Returns the name of the store, for log and error messages. */
     default String displayName() {
         return "nothing";
     }
 
-    /** Reads what is stored into the behavior, which nobody else touches meanwhile. */
+    /**
+     * Starts loading the stored data into the instance. No other thread may use its behavior until the result is
+     * reported.
+     */
     default void recover(Instance instance) {
         throw new AssertionError("recovery was requested for an entity without storage");
     }
 
     /**
-     * Encodes events. What is returned writes them and {@code deliveryChanges}, all or none. The supplier may run the reply function, so it is called last.
+     * Encodes events, and returns a write that stores them and the changes to the delivery state atomically. The
+     * supplier may run the reply function, so it is called last.
      *
-     * @throws ReleaseMismatchException when not all members could read them; nothing has changed
-     * @throws UnserializableMessage when they cannot be encoded
+     * @throws ReleaseMismatchException if some member could not read the events; nothing has changed
+     * @throws UnserializableMessage if they cannot be encoded
      */
     default EncodedWrite persist(List<Object> events, Supplier<DeliveryRecord> deliveryChanges) {
         throw new AssertionError("an entity that is not event-sourced tried to persist " + events.size() + " events");
     }
 
     /**
-     * Encodes a state. What is returned stores it and {@code deliveryState} in place of what was there before.
+     * Encodes a state, and returns a write that replaces the stored state and delivery state.
      *
-     * @throws ReleaseMismatchException when not all members could read it; nothing has changed
-     * @throws UnserializableMessage when it cannot be encoded
+     * @throws ReleaseMismatchException if some member could not read the state; nothing has changed
+     * @throws UnserializableMessage if it cannot be encoded
      */
     default EncodedWrite save(Object state, Supplier<DeliveryRecord> deliveryState) {
         throw new AssertionError("an entity without durable state tried to save a " + state.getClass());
     }
 
-    /** Erases all that is stored of the entity. What comes after that needs a new storage. */
+    /** Starts erasing all stored data of the entity. This storage cannot be used afterward. */
     default void erase() {
         throw new AssertionError("erasure was requested for an entity without storage");
     }
 
-    /** The behavior has the state that was written. */
+    /** Called after a write has committed and the behavior has the new state. This is where a due snapshot is taken. */
     default void afterCommit(Instance instance) {}
 
-    /** The entity is to leave memory as soon as it can, as its shard moves. */
+    /** Aborts a long recovery, because the entity's shard is moving and must not wait for it. */
     default void abortLongRecovery() {}
 
-    /** Nothing will be read or written any more. */
+    /** Releases this storage's resources. No further reads or writes follow. */
     default void close() {}
 }

@@ -11,14 +11,14 @@ import java.util.regex.Pattern;
 
 /**
  * Counts the user's events in an entity's journal, to decide how much of it can be deleted. Stored replies, messages
- * and reminders take sequence numbers, too, so the number of an entry is not a count of events.
+ * and reminders take sequence numbers, too, so a sequence number is not a count of events.
  *
  * <p>The count is kept as a few checkpoints, each a sequence number and the number of events up to it. Between two
  * checkpoints the positions of the events are unknown, and the result errs toward keeping more.
  *
- * <p>The checkpoints are stored at the start of a snapshot's ledger, as cancellations of reminders that do not exist.
- * Snapshots contain no other cancellations, and earlier releases ignore these. A journal that has only ever held events
- * needs no checkpoints, so its snapshots keep the format without a ledger. Not thread safe.
+ * <p>The checkpoints are stored at the start of a snapshot's delivery state, as cancellations of reminders that do not
+ * exist. Snapshots contain no other cancellations, and earlier releases ignore these. A journal that has only ever held
+ * events needs no checkpoints, so its snapshots keep the format without delivery state. Not thread safe.
  */
 @Pure
 final class EventCounter {
@@ -40,7 +40,7 @@ final class EventCounter {
         checkpoints.add(new Checkpoint(sequenceNr, 0));
     }
 
-    /** Continues from a snapshot. */
+    /** Restores the count from the checkpoints in a snapshot. */
     static EventCounter restore(long keptEvents, long sequenceNr, DeliveryRecord deliveryState) {
         if (deliveryState.isEmpty()) {
             EventCounter count = new EventCounter(keptEvents, 0);
@@ -72,7 +72,7 @@ final class EventCounter {
     /** Counts the next entry of the journal. */
     void add(long entryNr, boolean isEvent) {
         if (isEvent && !hasOnlyEvents && totalEvents == lastCheckpoint().events()) {
-            // Only ledger entries lie between the checkpoint and this event.
+            // Only delivery-state entries lie between the checkpoint and this event.
             checkpoints.set(checkpoints.size() - 1, new Checkpoint(entryNr - 1, totalEvents));
         }
         hasOnlyEvents &= isEvent;
@@ -105,7 +105,10 @@ final class EventCounter {
         return to;
     }
 
-    /** Returns the ledger of a snapshot at the current position, with the checkpoints that it needs. */
+    /**
+     * Returns the delivery state to store in a snapshot at the current position, with the checkpoints prepended if they
+     * are needed.
+     */
     DeliveryRecord addCheckpointsTo(DeliveryRecord deliveryState) {
         boolean isImplied = deliveryState.isEmpty() ? hasOnlyEvents : keptEvents == Long.MAX_VALUE;
         if (isImplied) {

@@ -16,18 +16,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * How an event-sourced entity gets its state when it comes into memory. A snapshot is a cache: where none fits the present form of the state, which
- * {@link SnapshotSchema} decides, the state is made anew of all events.
+ * Recovers the state of an event-sourced entity during activation. A snapshot is only a cache: if none matches the
+ * state's current schema, as decided by {@link SnapshotSchema}, the state is rebuilt from all events.
  *
- * <p>If events are missing, it begins anew once, as the owner before may have deleted them for a snapshot that was not there yet. That time a snapshot
- * of another form will do if it lacks nothing. Where there is none the entity does not start, and nothing is lost. Events that no snapshot contains are
- * missing because the store was damaged; it starts without them. Where a life of the entity has {@linkplain EntityGenerations ended}, no snapshot of it counts.
+ * <p>If events are missing, recovery starts over once, because the previous owner may have deleted them after saving a
+ * snapshot that the first attempt did not see. The second attempt also accepts a snapshot with another schema if it has
+ * all the required fields. If the missing events are only in an unusable snapshot, the entity fails to start, and no
+ * data is lost. If no snapshot contains them, the store was damaged, and the entity starts without them. Snapshots of
+ * an erased {@linkplain EntityGenerations generation} are ignored.
  *
- * <p>Not thread safe: one {@link JournalActor} after the other uses it. Only {@link #start} and {@link #end} are for any thread.
+ * <p>Not thread safe: one {@link JournalActor} at a time uses it. Only {@link #start} and {@link #end} may be called
+ * from any thread.
  */
 final class EventRecovery {
     private static final Logger LOG = OneLineLogger.of(EventRecovery.class);
-    /** So many events are a long history, and so many are replayed at most for nothing when a recovery is broken off. */
+    /**
+     * A replay of this many events counts as long and must wait for the {@link RebuildLimiter}. It is also the minimum
+     * interval between intermediate snapshots, which bound the work lost when a recovery is aborted.
+     */
     private static final int LONG_HISTORY_EVENTS = 10_000;
 
     private final EventStorage storage;
@@ -41,11 +47,14 @@ final class EventRecovery {
     private final List<Candidate> candidates = new ArrayList<>();
     private RecoveryPlan plan = RecoveryPlan.ALL_EVENTS;
     private boolean isSecondAttempt;
-    /** The state without events, once there is another. */
+    /** The state before any event. It is captured just before the first snapshot or event is applied. */
     private @Nullable Object initialState;
 
     private long replayedTo;
-    /** With which sequence number the entity's life before this one has ended; 0 if it had none, or that does not matter. */
+    /**
+     * The sequence number at which the entity's previous generation ended, or 0 if recovery has not crossed such an
+     * end.
+     */
     private long previousGenerationEnd;
 
     private final SnapshotInterval sinceSnapshot = new SnapshotInterval();
@@ -59,16 +68,16 @@ final class EventRecovery {
         this.eventCounter = new EventCounter(type.snapshots().keptEvents(), 0);
     }
 
-    /** Has a journal actor started for it. */
+    /** Asks the shard's owner actor to start a journal actor for this recovery. */
     void start() {
-        if (isEnded) { // while it waited for others
+        if (isEnded) { // It was canceled while it waited for another long replay.
             type.rebuildLimiter().release(startTask);
             return;
         }
         ownerActor.tell(new JournalActor.Open(storage, this), ActorRef.noSender());
     }
 
-    /** It is over, or not wanted any more. */
+    /** Marks the recovery as finished or canceled, and lets the next long replay start. */
     void end() {
         isEnded = true;
         if (isLongReplay) {
@@ -76,7 +85,7 @@ final class EventRecovery {
         }
     }
 
-    /** The entity is to leave memory. */
+    /** Aborts the recovery if it is, or turns out to be, a long replay, because the entity must be passivated. */
     void abortIfLongReplay() {
         isStopRequested = true;
         if (isLongReplay) {
@@ -84,21 +93,27 @@ final class EventRecovery {
         }
     }
 
-    /** Takes note of what is in the first place. False if that is good enough, so that nobody has to look into the second. */
+    /**
+     * Records the snapshot from the first slot, if any. Returns whether the second slot must be read too, which is
+     * unnecessary if this snapshot can be used as is.
+     */
     boolean onFirstSlotLoaded(@Nullable SelectedSnapshot snapshot) {
         candidates.clear();
         addCandidate(snapshot);
         return isSecondAttempt || candidates.stream().noneMatch(candidate -> candidate.usability() == Usability.USABLE);
     }
 
-    /** Takes note of what is in a place. */
+    /** Records a loaded snapshot as a candidate to recover from. Ignores null. */
     void addCandidate(@Nullable SelectedSnapshot snapshot) {
         if (snapshot != null) {
             candidates.add(evaluateSnapshot(snapshot));
         }
     }
 
-    /** Chooses one of the snapshots. False if it has to wait: then it begins anew by itself. */
+    /**
+     * Chooses the snapshot to recover from, and returns whether the replay can start now. If not, the recovery was
+     * aborted, or it is queued behind another long replay and restarts by itself.
+     */
     boolean planAndTryStartReplay() {
         plan = RecoveryPlan.of(candidates, isSecondAttempt);
         replayedTo = plan.replayAfterNr();
@@ -120,7 +135,7 @@ final class EventRecovery {
         return plan;
     }
 
-    /** What was replayed since the snapshot. */
+    /** Returns the counts of the entries replayed since the last snapshot. */
     SnapshotInterval sinceSnapshot() {
         return sinceSnapshot;
     }
@@ -151,7 +166,10 @@ final class EventRecovery {
         eventCounter.add(sequenceNr, stored instanceof StoredEvent);
     }
 
-    /** The present state as a snapshot, if there were so many events since the last one. */
+    /**
+     * Returns the current state as a snapshot if at least {@code intervalEvents} events were replayed since the last
+     * one, and otherwise null.
+     */
     @Nullable
     StoredState snapshotIfDue(int intervalEvents) {
         if (!sinceSnapshot.isSnapshotDue(intervalEvents, 0)) {
@@ -161,13 +179,16 @@ final class EventRecovery {
         return storage.encodeSnapshot(instance);
     }
 
-    /** The same amid the events. */
+    /** Returns a snapshot to save in the middle of a long replay, or null if none is due. */
     @Nullable
     StoredState intermediateSnapshotIfDue() {
         return snapshotIfDue(Math.max(LONG_HISTORY_EVENTS, type.snapshots().every()));
     }
 
-    /** Whether it can go on, though perhaps events up to {@code sequenceNr} were not replayed. Otherwise it begins anew, or has failed. */
+    /**
+     * Checks for a gap between the last replayed entry and {@code sequenceNr}, and resets the state if the gap is an
+     * erasure. Returns false if this attempt must stop, because the recovery has started over or failed.
+     */
     boolean tryContinueAfter(long sequenceNr) {
         if (EntityGenerations.hasGenerationEnded(replayedTo, sequenceNr)) {
             previousGenerationEnd = sequenceNr;
@@ -180,7 +201,10 @@ final class EventRecovery {
         return sequenceNr <= replayedTo || !retryOrFailOnGap();
     }
 
-    /** Events are missing. False if that does not matter. Otherwise it begins anew, or has failed. */
+    /**
+     * Handles missing events. Returns true if the recovery has started over or failed, and false if it can continue
+     * without them.
+     */
     boolean retryOrFailOnGap() {
         if (!isSecondAttempt) {
             isSecondAttempt = true;
@@ -200,7 +224,10 @@ final class EventRecovery {
         return true;
     }
 
-    /** Up to which sequence number there are snapshots of a former life, which nobody needs; 0 for none. */
+    /**
+     * Returns the sequence number up to which snapshots belong to an erased generation and can be deleted, or 0 if
+     * there are none.
+     */
     long obsoleteSnapshotsUpTo() {
         return plan.startSnapshot() == null && plan.unusedSnapshotsUpTo() == 0 ? 0 : previousGenerationEnd;
     }

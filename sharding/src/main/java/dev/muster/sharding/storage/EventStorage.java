@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Keeps an entity's events, and now and then a snapshot, through a {@link JournalActor}: Pekko's journal talks to actors only. That actor replays
- * into the behavior before the entity comes into memory; from then on only the activation uses the behavior.
+ * Stores an event-sourced entity's events and periodic snapshots. It uses a {@link JournalActor}, because Pekko's
+ * journal communicates only with actors. That actor replays events into the behavior before the entity becomes active;
+ * from then on only the activation uses the behavior.
  */
 final class EventStorage implements EntityStorage {
     private static final Logger LOG = OneLineLogger.of(EventStorage.class);
@@ -28,11 +29,11 @@ final class EventStorage implements EntityStorage {
     private volatile @Nullable EventRecovery recovery;
     /** Set by the journal actor after replay, and counted by the activation from then on. */
     private SnapshotInterval sinceSnapshot = new SnapshotInterval();
-    /** Where snapshots of the present form are. */
+    /** The slot that holds the snapshots with the current state schema. */
     private SnapshotSlot slot = SnapshotSlot.FIRST;
-    /** Whether the other place has some. */
+    /** Whether the other slot holds snapshots, which have another release's schema. */
     private boolean hasForeignSnapshots;
-    /** Up to which sequence number this instance has had events deleted. */
+    /** The sequence number up to which this instance has requested the deletion of events. */
     private long deletedUpTo;
 
     EventStorage(Client entity, TypeStorage type, ActorRef ownerActor) {
@@ -109,42 +110,40 @@ final class EventStorage implements EntityStorage {
         endRecovery();
     }
 
-    /** The entity's name, for people. */
+    /** Returns the entity's type and ID, for log messages. */
     String label() {
         return entity.label();
     }
 
-    /** Under which name the journal has its events. */
     String persistenceId() {
         return TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId());
     }
 
-    /** Under which name the snapshot store has those of the present form. */
+    /** Returns the ID in the snapshot store for snapshots with the current schema. */
     String ownSnapshotId() {
         return snapshotIdFor(slot);
     }
 
-    /** The same for those of another. */
+    /** Returns the ID in the snapshot store for snapshots with another release's schema. */
     String foreignSnapshotId() {
         return snapshotIdFor(slot.other());
     }
 
-    /** Under which names the snapshot store has snapshots of the entity: all of them go when it is erased. */
+    /** Returns all of the entity's IDs in the snapshot store. An erasure deletes the snapshots under each. */
     List<String> snapshotIds() {
         return List.of(ownSnapshotId(), foreignSnapshotId());
     }
 
-    /** Under which name the snapshot store has those of a place. */
     String snapshotIdFor(SnapshotSlot snapshotSlot) {
         return snapshotSlot.snapshotIdOf(type.protocol().name(), entity.entityId());
     }
 
-    /** Whether snapshots of the present form are in the second place only, though no other release needs the first. */
+    /** Returns whether snapshots go to the second slot although no other release needs the first one anymore. */
     boolean shouldReturnToFirstSlot() {
         return slot != SnapshotSlot.FIRST && !type.rollout().isInProgress();
     }
 
-    /** Once no other release serves, new snapshots go where every release looks. */
+    /** Switches new snapshots to the first slot, which every release reads, once no other release is running. */
     void returnToFirstSlotIfPossible() {
         if (shouldReturnToFirstSlot()) {
             slot = SnapshotSlot.FIRST;
@@ -152,17 +151,16 @@ final class EventStorage implements EntityStorage {
         }
     }
 
-    /** The place whose snapshots have that name. */
     SnapshotSlot slotOf(String snapshotId) {
         return snapshotId.equals(persistenceId()) ? SnapshotSlot.FIRST : SnapshotSlot.SECOND;
     }
 
-    /** What snapshots of the present form carry. */
+    /** Returns the marker that identifies the current state schema in a snapshot's metadata. */
     String schemaMarker() {
         return type.protocol().snapshotSchema().fingerprint();
     }
 
-    /** The state as a snapshot; null if it cannot be stored. */
+    /** Encodes the state and the delivery state as a snapshot. Logs a warning and returns null if encoding fails. */
     @Nullable
     StoredState encodeSnapshot(Instance instance) {
         DeliveryTracker tracker = instance.trackerIfPresent();
@@ -179,24 +177,27 @@ final class EventStorage implements EntityStorage {
         }
     }
 
-    /** After how many events the state is stored. */
+    /** Returns the number of events between snapshots. */
     int snapshotEvery() {
         return type.snapshots().every();
     }
 
-    /** The journal actor has chosen a snapshot. */
+    /** Adopts the snapshot slot that recovery has chosen. */
     void onRecoveryPlanned(RecoveryPlan plan) {
         slot = plan.slot();
         hasForeignSnapshots = plan.hasForeignSnapshots();
     }
 
-    /** The behavior has what is stored. */
+    /** Reports to the entity that its state has been recovered. */
     void onRecovered(SnapshotInterval replayed) {
         sinceSnapshot = replayed;
         report(Result.SUCCEEDED, null);
     }
 
-    /** Whether to delete snapshots of other forms, now that there is one of the present form. While two releases serve, the other one needs them. */
+    /**
+     * Returns true, once, if the snapshots with other schemas should be deleted now that one with the current schema
+     * exists. They are kept during a rollout, because the other release needs them.
+     */
     boolean claimForeignSnapshotDeletion() {
         boolean shouldDelete = hasForeignSnapshots && !type.rollout().isInProgress();
         hasForeignSnapshots &= !shouldDelete;
@@ -204,9 +205,10 @@ final class EventStorage implements EntityStorage {
     }
 
     /**
-     * Up to which sequence number events are to be deleted, now that a snapshot has made those up to {@code deletableTo} dispensable; 0 for none. The more events are
-     * kept, the longer a journal may take to find the first of them, so they are deleted in steps of a tenth of the number kept. While two releases
-     * serve all stay, as the other one may have to make its state of them.
+     * Returns the sequence number up to which the caller should now delete events, or 0 for none, given that a snapshot
+     * has made those up to {@code deletableTo} unnecessary. The more events are kept, the longer a journal may take to
+     * find the first of them, so they are deleted in batches of a tenth of the number kept. Nothing is deleted during a
+     * rollout, because the other release may have to rebuild its state from the events.
      */
     long claimEventDeletion(long deletableTo) {
         long keptEvents = type.snapshots().keptEvents();
@@ -218,19 +220,22 @@ final class EventStorage implements EntityStorage {
         return to;
     }
 
-    /** The actor has started; whether it is still wanted. */
+    /**
+     * Registers the journal actor that has started. Returns false if this storage is already closed, in which case the
+     * actor must stop.
+     */
     boolean attachJournalActor(ActorRef actor) {
         journalActor = actor;
         return !isClosed;
     }
 
-    /** Tells the entity what came of its read or write. */
+    /** Sends the result of a read or a write to the entity. */
     void report(Result result, @Nullable Throwable cause) {
         endRecovery();
         entity.tell(new Report(this, result, cause));
     }
 
-    /** Ends a recovery that would hold the shard up. Where the entity lives next, it goes on from the last snapshot. */
+    /** Aborts a recovery that would delay a shard hand-off. The next owner continues from the last snapshot. */
     void abortRecovery() {
         report(
                 Result.FAILED,

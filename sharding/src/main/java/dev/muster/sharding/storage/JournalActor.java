@@ -34,50 +34,53 @@ import scala.PartialFunction;
 import scala.runtime.BoxedUnit;
 
 /**
- * Connects one instance of an entity to the journal: replays its events into the behavior, then writes new ones. Lives as long as the instance; its
- * parent is the shard's owner actor. Decides nothing.
+ * Connects one entity instance to the journal: replays its events into the behavior, then writes new ones. It lives as
+ * long as the instance, and its parent is the shard's owner actor. {@link EventRecovery} and {@link EventStorage} make
+ * the decisions.
  *
- * <p>A classic persistent actor, because only there a failed write can be answered before the actor stops (ADR 4).
+ * <p>It is a classic persistent actor, because only that API can report a failed write before the actor stops (ADR 4).
  */
 public final class JournalActor extends AbstractPersistentActor {
     private static final Logger LOG = OneLineLogger.of(JournalActor.class);
 
     private final EventStorage storage;
-    /** Until the entity is in memory. */
+    /** Null once recovery has ended. */
     private @Nullable EventRecovery recovery;
 
-    /** What Pekko wants to know of the snapshots. */
+    /** The criteria that Pekko passed to {@link #loadSnapshot}, kept for loading the second slot. */
     private SnapshotSelectionCriteria snapshotCriteria = SnapshotSelectionCriteria.latest();
 
-    /** Whether the second place is being looked into. */
     private boolean isLoadingSecondSlot;
 
-    /** The sequence number of the last snapshot that this actor has asked to save. */
+    /** The sequence number of the last snapshot that this actor has tried to save. */
     private long lastSnapshotNr;
 
-    /** Up to which sequence number that snapshot allows events to be deleted. */
+    /** The sequence number up to which events may be deleted once that snapshot is saved. */
     private long deletableTo;
 
     private EventCounter eventCounter;
     private int pendingEntries;
     private boolean isResultReported;
-    /** With which sequence number the entity's life ends, if it is being erased. */
+    /** The sequence number at which the entity's generation ends, or 0 if it is not being erased. */
     private long erasureEndNr;
-    /** Of how many names the snapshots are still to be deleted before it is. */
+    /** The number of snapshot IDs whose deletion must complete before the erasure is done. */
     private int pendingSnapshotDeletions;
 
-    /** To the owner actor: start one. */
+    /** Asks the shard's owner actor to start a journal actor. */
     public record Open(EventStorage storage, EventRecovery recovery) implements NoSerializationVerificationNeeded {}
 
-    /** Write these events, all or none. */
+    /** Writes the events atomically. */
     record Write(List<Envelope> events) implements NoSerializationVerificationNeeded {}
 
-    /** Delete all events and snapshots. Then nothing more can be written here, as the journal has counted on. */
+    /**
+     * Deletes all events and snapshots. This actor cannot write afterward, because the journal's sequence number has
+     * jumped ahead.
+     */
     enum Erase implements NoSerializationVerificationNeeded {
         INSTANCE
     }
 
-    /** Nothing more will be written. */
+    /** Stops the actor. */
     enum Close implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
     }
@@ -98,13 +101,16 @@ public final class JournalActor extends AbstractPersistentActor {
         return storage.persistenceId();
     }
 
-    /** Where {@link #deleteSnapshots} deletes. */
+    /** Returns the ID under which {@link #deleteSnapshots} deletes. */
     @Override
     public String snapshotterId() {
         return storage.ownSnapshotId();
     }
 
-    /** Pekko would load one snapshot. {@link #aroundReceive} looks into the second place, too, if there is none of the present form in the first. */
+    /**
+     * Loads the snapshot in the first slot. Pekko would stop there, but {@link #aroundReceive} also loads the second
+     * slot if the first has no snapshot with the current schema.
+     */
     @Override
     public void loadSnapshot(String id, SnapshotSelectionCriteria criteria, long toSequenceNr) {
         snapshotCriteria = criteria;
@@ -123,7 +129,10 @@ public final class JournalActor extends AbstractPersistentActor {
         }
     }
 
-    /** What Pekko is to hear of the snapshots; null if there is more to look at, or this recovery ends here. */
+    /**
+     * Returns the snapshot result to pass on to Pekko. Returns null if the second slot is still being loaded or this
+     * attempt has stopped.
+     */
     private @Nullable Object onSnapshotLoaded(LoadSnapshotResult result) {
         EventRecovery current = requireRecovery();
         SelectedSnapshot snapshot = result.snapshot().getOrElse(() -> null);
@@ -139,7 +148,7 @@ public final class JournalActor extends AbstractPersistentActor {
                 stopWithoutReport();
                 return null;
             }
-        } catch (Throwable thrown) { // by the user's upcastState
+        } catch (Throwable thrown) { // The user's upcastState may throw anything.
             return new LoadSnapshotFailed(thrown);
         }
         storage.onRecoveryPlanned(current.plan());
@@ -153,7 +162,7 @@ public final class JournalActor extends AbstractPersistentActor {
         }
     }
 
-    /** Who waits for an answer gets one in any case. */
+    /** Reports a failure if a read or a write is still pending, so that the entity never waits forever. */
     @Override
     public void postStop() {
         if (!isResultReported) {
@@ -223,7 +232,7 @@ public final class JournalActor extends AbstractPersistentActor {
                 .build();
     }
 
-    /** A journal that cannot replay events because they are deleted says so by {@link NoSuchElementException}. */
+    /** A journal throws {@link NoSuchElementException} if the events to replay have been deleted. */
     @Override
     public void onRecoveryFailure(Throwable cause, Option<Object> event) {
         if (event.isEmpty()
@@ -250,7 +259,8 @@ public final class JournalActor extends AbstractPersistentActor {
         if (current.tryContinueAfter(lastSequenceNr() - 1)) {
             try {
                 current.replay(event, lastSequenceNr());
-            } catch (Error thrown) { // Pekko would end the process for a LinkageError or a StackOverflowError in apply.
+                // Pekko would terminate the process on a LinkageError or a StackOverflowError in apply.
+            } catch (Error thrown) {
                 throw new IllegalStateException("replaying event " + lastSequenceNr() + " failed: " + thrown, thrown);
             }
             eventCounter = current.eventCounter();
@@ -279,7 +289,10 @@ public final class JournalActor extends AbstractPersistentActor {
         }
     }
 
-    /** Another actor goes on, or the entity knows already why it cannot start. */
+    /**
+     * Stops without reporting a result, because another actor continues the recovery or the failure has already been
+     * reported.
+     */
     private void stopWithoutReport() {
         isResultReported = true;
         recovery = null;
@@ -301,8 +314,9 @@ public final class JournalActor extends AbstractPersistentActor {
     }
 
     /**
-     * Deletes the events first, as the journal does that only for the owner, and at one moment. From then on the entity is erased: snapshots that are
-     * left by mischance are of an earlier life. The method of Pekko's actor does not let the journal count on, so this asks as that does.
+     * Erases the entity. The events are deleted first, because the journal does that atomically and only for the owner.
+     * From then on the entity counts as erased, and any snapshot left behind belongs to an earlier generation. Pekko's
+     * {@code deleteMessages} cannot advance the sequence number, so this sends the journal's message directly.
      */
     private void erase() {
         isResultReported = false;
@@ -315,7 +329,7 @@ public final class JournalActor extends AbstractPersistentActor {
         deleteAllSnapshots(erasureEndNr);
     }
 
-    /** Deletes those of every form; 0 for none. */
+    /** Deletes the snapshots in both slots up to a sequence number. Does nothing for 0. */
     private void deleteAllSnapshots(long toSequenceNr) {
         if (toSequenceNr > 0) {
             storage.snapshotIds()
@@ -335,7 +349,10 @@ public final class JournalActor extends AbstractPersistentActor {
         return erasureEndNr > 0 && criteria.equals(snapshotsUpTo(erasureEndNr));
     }
 
-    /** Only the first outcome counts: of a refused write each event is reported. */
+    /**
+     * Reports the result of the current operation. Later calls are ignored, because Pekko reports a rejected write once
+     * for each event.
+     */
     private void reportOnce(Result result, @Nullable Throwable cause) {
         if (!isResultReported) {
             isResultReported = true;
@@ -347,7 +364,8 @@ public final class JournalActor extends AbstractPersistentActor {
         if (state == null) {
             return;
         }
-        if (recoveryRunning() && lastSnapshotNr > 0) { // whether the last one was saved is known only later
+        // Keep the previous snapshot: during recovery, it is not yet known whether it was saved.
+        if (recoveryRunning() && lastSnapshotNr > 0) {
             deleteSnapshots(snapshotsUpTo(lastSnapshotNr - 1));
         }
         lastSnapshotNr = lastSequenceNr();

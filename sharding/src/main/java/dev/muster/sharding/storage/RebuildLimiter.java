@@ -5,14 +5,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets one entity of a node at a time be made anew of a long history. A release that changes the form of a state does this to all of them, and each
- * keeps a reader of the store busy that the others need, too. Thread safe.
+ * Allows only one entity on a node at a time to rebuild its state from a long event history. A release that changes a
+ * state schema makes all entities of the type rebuild, and each occupies a store reader that other entities need too.
+ * Thread safe.
  */
 public final class RebuildLimiter {
     private final Set<Runnable> waiting = new LinkedHashSet<>();
     private @Nullable Runnable running;
 
-    /** Whether {@code rebuild} may begin; otherwise it is run when it may, and has to ask again. */
+    /**
+     * Returns whether the rebuild may start now. If not, it is queued and run when its turn comes, and must then call
+     * this method again.
+     */
     public synchronized boolean tryAcquire(Runnable rebuild) {
         if (running == null) {
             running = rebuild;
@@ -23,7 +27,7 @@ public final class RebuildLimiter {
         return true;
     }
 
-    /** It is done, or not wanted any more. */
+    /** Removes a rebuild that has finished or was canceled. If it was the running one, runs the next in the queue. */
     public void release(Runnable rebuild) {
         Runnable next = removeAndPollNext(rebuild);
         if (next != null) {

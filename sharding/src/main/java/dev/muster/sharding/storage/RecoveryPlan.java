@@ -8,25 +8,26 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * From which snapshot an entity recovers, and where its new ones go: to the place that has some of the present form, otherwise to the one whose
- * snapshot is older, so that those of another release stay. Once the state is there, and no other release serves, they go to the first place, where
- * every release looks: see {@link EventStorage#returnToFirstSlotIfPossible}.
+ * Determines which snapshot an entity recovers from, and which slot its new snapshots go to. That is the slot that has
+ * a snapshot with the current schema, or else the one with the older snapshot, so that another release's snapshots
+ * survive. After recovery, and once no other release is running, new snapshots go to the first slot, which every
+ * release reads; see {@link EventStorage#returnToFirstSlotIfPossible}.
  *
- * @param startSnapshot the snapshot to begin with; null for all events
- * @param slot where new snapshots go
- * @param unusedSnapshotsUpTo up to which sequence number there are snapshots that are not used; 0 if there are none
- * @param hasForeignSnapshots whether the other place has some
+ * @param startSnapshot the snapshot to start from; null to replay all events
+ * @param slot the slot for new snapshots
+ * @param unusedSnapshotsUpTo the highest sequence number of a snapshot that was not chosen; 0 if there is none
+ * @param hasForeignSnapshots whether the other slot holds a snapshot
  */
 record RecoveryPlan(
         @Nullable Candidate startSnapshot, SnapshotSlot slot, long unusedSnapshotsUpTo, boolean hasForeignSnapshots) {
-    /** For an entity without snapshots. */
+    /** The plan for an entity without snapshots. */
     static final RecoveryPlan ALL_EVENTS = new RecoveryPlan(null, SnapshotSlot.FIRST, 0, false);
 
     /**
-     * The newest snapshot of a place.
+     * The newest snapshot in one slot.
      *
-     * @param state what it says in the present form; null if it is of no use
-     * @param deliveryState what else the entity remembered then
+     * @param state the state, converted to the current schema; null if the snapshot is unusable
+     * @param deliveryState the delivery state stored with it
      */
     record Candidate(
             SnapshotSlot slot,
@@ -36,9 +37,10 @@ record RecoveryPlan(
             DeliveryRecord deliveryState) {}
 
     /**
-     * Chooses among what was found.
+     * Chooses among the snapshots that were found.
      *
-     * @param areEventsMissing events are missing that the best snapshot needs, so one must do that would be made anew otherwise
+     * @param areEventsMissing whether an earlier attempt found a gap in the events, so that a snapshot is accepted even
+     *     if the state would normally be rebuilt instead
      */
     static RecoveryPlan of(List<Candidate> candidates, boolean areEventsMissing) {
         Candidate startSnapshot = newest(
@@ -58,12 +60,11 @@ record RecoveryPlan(
                 candidates.stream().anyMatch(candidate -> candidate.slot() != slot));
     }
 
-    /** The last event that it need not replay. */
+    /** Returns the sequence number of the last event that need not be replayed. */
     long replayAfterNr() {
         return startSnapshot == null ? 0 : startSnapshot.sequenceNr();
     }
 
-    /** Whether it begins with a snapshot of the present form. */
     boolean startsFromCurrentSchema() {
         return startSnapshot != null && startSnapshot.usability() == Usability.USABLE;
     }

@@ -3,8 +3,9 @@ package dev.muster.sharding.storage;
 import dev.muster.sharding.codec.Envelope;
 
 /**
- * Counts what an entity has written since its last snapshot. The snapshot setting counts only the user's events. Ledger
- * entries have their own limit, so that an entity that writes only those still recovers quickly. Not thread safe.
+ * Counts what an entity has written since its last snapshot. The snapshot setting counts only the user's events.
+ * Delivery-state entries have their own limit, so that an entity that writes only those still recovers quickly. Not
+ * thread safe.
  */
 final class SnapshotInterval {
     private static final int MIN_DELIVERY_ENTRIES = 100;
@@ -23,7 +24,8 @@ final class SnapshotInterval {
     /**
      * Returns whether a snapshot is due.
      *
-     * @param deliveryStateSize a snapshot waits for at least this many entries, so that it costs no more than the writes did
+     * @param deliveryStateSize a snapshot waits for at least this many entries, so that it costs no more than the
+     *     writes did
      */
     boolean isSnapshotDue(int everyEvents, int deliveryStateSize) {
         return (events >= everyEvents || deliveryEntries >= Math.max(everyEvents, MIN_DELIVERY_ENTRIES))

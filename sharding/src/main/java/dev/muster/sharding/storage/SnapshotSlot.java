@@ -1,16 +1,17 @@
 package dev.muster.sharding.storage;
 
 /**
- * Where an entity's snapshots are. There are two places, as two releases may serve together that have its state in different forms. More would be of no
- * use, and an id with the form in it could not be found again by a release that does not know the form: such a snapshot would stay for good.
+ * One of the two IDs under which an entity's snapshots are stored. There are two, because two releases with different
+ * state schemas may run at the same time, and more are never needed. The ID does not contain the schema, because a
+ * release that does not know the schema could then never find and delete the snapshot.
  */
 enum SnapshotSlot {
-    /** Under the entity's own id, where every release looks. */
+    /** The entity's own persistence ID, which every release reads. */
     FIRST,
-    /** Under an id that no entity can have, as the names of types have no {@code #}. */
+    /** An ID that no entity can have, because type names cannot contain {@code #}. */
     SECOND;
 
-    /** The id under which the snapshot store has them. */
+    /** Returns the ID of this slot in the snapshot store. */
     String snapshotIdOf(String typeName, String entityId) {
         return TypeStorage.persistenceIdOf(this == FIRST ? typeName : typeName + "#2", entityId);
     }

@@ -13,8 +13,8 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that an event-sourced entity would recover, by the rules of {@link EventRecovery}, in an instance that is never activated: only its constructor,
- * its upcasts and {@code apply} run. Not thread safe.
+ * Computes the state that an event-sourced entity would recover, by the rules of {@link EventRecovery}, using an
+ * instance that is never activated. Only its constructor, its upcasts and {@code apply} run. Not thread safe.
  */
 public final class StateRebuilder {
     private final TypeStorage type;
@@ -27,12 +27,12 @@ public final class StateRebuilder {
     private @Nullable String failure;
 
     /**
-     * What came of it.
+     * The result of a rebuild.
      *
-     * @param state null if it cannot be told
-     * @param sequenceNr up to which it has the events
-     * @param fault why it cannot be told, or what it lacks; null if all is well
-     * @param isEmpty whether the entity has never stored anything, or was erased since
+     * @param state the state, or null if it could not be rebuilt
+     * @param sequenceNr the sequence number of the last entry included
+     * @param fault why the state could not be rebuilt or is incomplete; null if there was no problem
+     * @param isEmpty whether the entity has stored nothing, or nothing since it was last erased
      */
     public record Result(
             @Nullable Object state,
@@ -40,9 +40,12 @@ public final class StateRebuilder {
             @Nullable String fault,
             boolean isEmpty) {}
 
-    /** The events of the entity. */
+    /** Reads the journal entries of one entity. */
     public interface EventSource {
-        /** Feeds those from a sequence number on to a consumer, and then gives the highest number that the entity had used when this began. */
+        /**
+         * Passes the entries from a sequence number on to a consumer. Returns the highest number that the entity had
+         * used when the replay started.
+         */
         long replay(long fromSequenceNr, Consumer<PersistentRepr> consumer);
     }
 
@@ -60,10 +63,11 @@ public final class StateRebuilder {
     }
 
     /**
-     * Makes the state of an entity. Where events are missing it begins anew once, as the owner may just have deleted them for a newer snapshot.
+     * Rebuilds the state of an entity. If events are missing, it starts over once, because the owner may just have
+     * deleted them after a newer snapshot.
      *
-     * @param behaviorFactory makes the behavior of a new instance of the entity, and opens it
-     * @param snapshots gives the newest that is stored under an id
+     * @param behaviorFactory creates and opens the behavior of a new instance of the entity
+     * @param snapshots returns the newest snapshot that is stored under an ID
      */
     public static Result rebuild(
             TypeStorage type,

@@ -15,8 +15,8 @@ import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps an entity's state as a whole, in Pekko's durable state store. Each write has the number of the one before plus one, so the store
- * refuses it when there was another in between.
+ * Stores an entity's whole state in Pekko's durable state store. Each write carries the previous revision plus one, so
+ * the store rejects it if another writer came in between.
  */
 final class StateStorage implements EntityStorage {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
@@ -27,7 +27,10 @@ final class StateStorage implements EntityStorage {
     private final DurableStateUpdateStore<Object> store;
     private final String persistenceId;
     private long revision;
-    /** Of the state that was read; what this node has stored since has them, too. */
+    /**
+     * The fields of the recovered state that only another release knows. They are copied into every state that this
+     * node stores during a rollout.
+     */
     private PreservedComponents keptComponents = PreservedComponents.NONE;
 
     StateStorage(Client entity, TypeStorage type, DurableStateUpdateStore<Object> store) {
@@ -59,7 +62,9 @@ final class StateStorage implements EntityStorage {
         });
     }
 
-    /** The store keeps the revision, so whoever wrote the entity before cannot bring it back. */
+    /**
+     * The store keeps the revision after a deletion, so a former owner cannot bring the entity back with a late write.
+     */
     @Override
     public void erase() {
         revision++;
@@ -94,7 +99,7 @@ final class StateStorage implements EntityStorage {
                 new Report(this, failure == null ? Result.SUCCEEDED : Result.FAILED, unwrapCause(failure))));
     }
 
-    /** What the store answers, or a failure when it does not in time. The store's own future is left alone. */
+    /** Returns a copy of the store's future that fails after the timeout. The original future is not affected. */
     private static <T> CompletableFuture<T> withTimeout(CompletionStage<T> operation, Duration timeout) {
         return operation.toCompletableFuture().copy().orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }

@@ -3,5 +3,8 @@ package dev.muster.sharding.storage;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.delivery.DeliveryRecord;
 
-/** In the journal, beside the events of the same write: what else the entity is to remember. */
+/**
+ * A journal entry that holds changes to the delivery state. It is written atomically with the events of the same
+ * request.
+ */
 public record StoredDeliveryState(DeliveryRecord part) implements Envelope {}

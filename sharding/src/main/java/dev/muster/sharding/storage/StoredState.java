@@ -4,9 +4,12 @@ import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.delivery.DeliveryRecord;
 
-/** A state in the snapshot or the state store, by the name of its entity type, and what else the entity remembers. */
+/**
+ * An entity's encoded state together with its delivery state, as stored in a snapshot or in the durable state store.
+ * The state is encoded under the name of the entity type.
+ */
 public record StoredState(EncodedValue state, DeliveryRecord deliveryState) implements Envelope {
-    /** One of an entity that remembers nothing else. */
+    /** Creates a stored state with an empty delivery state. */
     public StoredState(EncodedValue state) {
         this(state, DeliveryRecord.EMPTY);
     }

@@ -15,17 +15,17 @@ import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 
 /**
- * How the entities of one type are stored.
+ * The persistence configuration of one entity type, and the factory for the storage of its instances.
  *
- * @param rollout whether another release serves the type, too
- * @param rebuildLimiter lets the node's entities wait for each other when they have a long history to replay
+ * @param rollout tracks whether another release also hosts this type
+ * @param rebuildLimiter lets only one entity on the node replay a long event history at a time
  */
 public record TypeStorage(
         TypeProtocol protocol, RolloutGuard rollout, SnapshotSettings snapshots, RebuildLimiter rebuildLimiter) {
     /**
-     * Where one instance of an entity keeps what it decides to keep.
+     * Creates the storage for one entity instance.
      *
-     * @param ownerActor that of its shard
+     * @param ownerActor the owner actor of the entity's shard
      */
     public EntityStorage open(EntityStorage.Client entity, ActorRef ownerActor, ActorSystem system) {
         if (protocol.isEventSourced()) {
@@ -35,24 +35,23 @@ public record TypeStorage(
     }
 
     /**
-     * Where entities store their state as a whole. Opened by Pekko when it is first asked for.
+     * Returns the durable state store, which Pekko opens on first use.
      *
-     * @throws IllegalArgumentException when the actor system has no durable state store
+     * @throws IllegalArgumentException if the actor system has no durable state store
      */
-    @SuppressWarnings("unchecked") // Pekko has no type for the class of a generic store
+    @SuppressWarnings("unchecked") // a class literal cannot carry the store's type argument
     public static DurableStateUpdateStore<Object> durableStateStore(ActorSystem system) {
         return DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");
     }
 
-    /** Under which name an entity is stored. */
     public static String persistenceIdOf(String typeName, String entityId) {
         return typeName + "|" + entityId;
     }
 
     /**
-     * The event in what a journal has stored.
+     * Decodes the payload of a journal entry as an event.
      *
-     * @throws UnserializableMessage when it is no event of this type
+     * @throws UnserializableMessage if it is not an event of this entity type
      */
     public Object decodeEvent(Object stored) {
         if (stored instanceof StoredEvent event) {
@@ -62,7 +61,10 @@ public record TypeStorage(
                 + stored.getClass().getName() + " where an event of " + protocol.name() + " was expected");
     }
 
-    /** What a snapshot is good for. One that cannot be decoded is of no use, and {@code onUnreadable} hears why. */
+    /**
+     * Decodes a snapshot and determines whether recovery can use it. If decoding fails, the snapshot is marked unusable
+     * and the exception is passed to {@code onUnreadable}.
+     */
     Candidate evaluateSnapshot(
             SnapshotSlot slot, SelectedSnapshot snapshot, Consumer<UnserializableMessage> onUnreadable) {
         long sequenceNr = snapshot.metadata().sequenceNr();

@@ -1,4 +1,6 @@
-/** What an entity stores, and how it gets that back: events and snapshots in the journal, or its state as a whole. */
+/**
+ * Entity persistence and recovery: events and snapshots in the journal, or the whole state in the durable state store.
+ */
 @NullMarked
 package dev.muster.sharding.storage;
 

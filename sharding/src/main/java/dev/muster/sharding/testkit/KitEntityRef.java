@@ -16,7 +16,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 
-/** What an entity in an {@link EntityKit} gets as reference: hands each request to the kit. */
+/**
+ * The {@link EntityRef} that an entity in an {@link EntityKit} gets for itself and for other entities. It passes each
+ * request to the kit instead of to a cluster.
+ */
 record KitEntityRef<E extends Entity<E>>(
         Class<E> type, String id, Duration askTimeout, EntityBehavior sender, KitHost<?> host)
         implements EntityRef<E>, OutboxTarget {
@@ -38,7 +41,8 @@ record KitEntityRef<E extends Entity<E>>(
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // the answer is what the request declares: R, null only for Void
+    // The reply has the type R that the request declares, and is null only for Void.
+    @SuppressWarnings({"unchecked", "NullAway"})
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
         return send(request, Kind.ASK, timeout).replyFuture().thenApply(answer -> (R) answer);
     }
@@ -49,7 +53,7 @@ record KitEntityRef<E extends Entity<E>>(
         return EntityRef.super.await(request);
     }
 
-    /** A test answers as it likes, so the key plays no part. */
+    /** Returns a reference that ignores the idempotency key, because the test chooses the reply to every request. */
     @Override
     public OnceRef<E> once(String key, Instant firstTried) {
         return new OnceRef<>() {

@@ -43,7 +43,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Hosts one entity for an {@link EntityKit}, as a node does for a cluster. Not thread safe. */
+/**
+ * Hosts the entity of an {@link EntityKit}, in place of a cluster node. It runs the production {@link EntityBehavior}
+ * and {@link DeliveryTracker} synchronously on the test's thread, against an in-memory {@link KitStore} and the virtual
+ * time of a {@link KitScheduler}.
+ *
+ * <p>Inputs that would arrive asynchronously on a node, such as pipe results and the test's responses, are queued as
+ * tasks and run by {@link #runPendingTasks}. Only {@link #enqueueTask} is thread safe.
+ */
 public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
     private final Supplier<E> factory;
     private final Function<E, EntityBehavior> behaviorOf;
@@ -57,26 +64,30 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
     private final KitMessageRelay relay;
     private final KitScheduler scheduler = new KitScheduler();
     private final KitIdleTimer idleTimer;
-    /** What waits to be handled: requests brought home by pipes, and those that the entity sent itself. */
+    /**
+     * Inputs that wait to be handled: pipe results, replies to outbox messages, and requests that the entity sent to
+     * itself.
+     */
     private final Queue<Runnable> pendingTasks = new ConcurrentLinkedQueue<>();
 
-    /** Belongs to the node, so it survives passivation but not a restart. */
+    /** This registry belongs to the simulated node, so it survives passivation but not a restart. */
     private StuckWorkflows stuckWorkflows = new StuckWorkflows();
 
     private EntityBehavior behavior;
     private boolean isActive;
-    /** What the present instance is to answer later. */
+    /** The requests whose replies the current instance has deferred. */
     private DeferredReplies deferredReplies;
-    /** How often the entity was erased: what a pipe of an earlier life delivers is dropped. */
+    /** The number of times that the entity has been erased. Pipe results from an earlier generation are dropped. */
     private int generation;
-    /** The test's thread while it runs a blocking call. */
+    /** The test's thread while it runs a blocking call, and otherwise null. */
     private volatile @Nullable Thread blockingCallThread;
 
     /**
      * Creates and activates the entity.
      *
-     * @param behaviorOf returns the behavior of an instance, which only the API package can reach
-     * @param onSent receives each request that the entity sends to another one, starting during this call
+     * @param behaviorOf returns the behavior of an entity instance, which is accessible only from the API package
+     * @param onSent receives each request that the entity sends to another entity, possibly before this constructor
+     *     returns
      */
     public KitHost(
             Supplier<E> factory,
@@ -112,7 +123,7 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
     /**
      * Handles a request from the test and returns the events that it wrote.
      *
-     * @param onComplete receives the reply or the failure, now or later; only its first call counts
+     * @param onComplete receives the reply or the failure, now or later; it must ignore every call after the first
      */
     public List<Object> ask(Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
         return handleTestAsk(request, null, new KitPendingAsk(onComplete));
@@ -157,7 +168,10 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
         return new RequestDelivery(protocol.name(), id, request, replyTo, key);
     }
 
-    /** Has a request handled and answers it, now or later; returns the events that are written. */
+    /**
+     * Runs the handler of a request, unless it has a stored reply, and sends or defers the reply. Returns the events
+     * that were written.
+     */
     private List<Object> handleRequest(RequestDelivery delivery, boolean isFromCaller) {
         ensureActive();
         Object request = delivery.request();
@@ -183,7 +197,10 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
         return result.writtenEvents;
     }
 
-    /** Returns the sink of a pipe that starts now. */
+    /**
+     * Returns the sink for a new pipe, which queues the pipe's result as a task. Blocking work runs directly on the
+     * test's thread.
+     */
     PipeSink openPipe() {
         int generationAtStart = generation;
         return new PipeSink() {
@@ -214,7 +231,10 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
         };
     }
 
-    /** Refuses a wait on the test's own thread, which would never end. */
+    /**
+     * Rejects an {@code await} from the entity's code. That code runs on the test's thread, so the reply could never
+     * arrive.
+     */
     void checkAwaitAllowed(EntityBehavior sender, Class<?> targetType, String targetId) {
         boolean isInHandler = sender.sideEffects().isRunBy(Thread.currentThread());
         if (isInHandler && isEntityUnderTest(targetType, targetId)) {
@@ -242,7 +262,7 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
         }
     }
 
-    /** Lets the entity leave memory, and come back at another time. */
+    /** Simulates a restart of the node: passivates the entity, sets the virtual time, and recovers the entity. */
     public void restartAt(Instant now) {
         passivate();
         scheduler.resetTo(now);
@@ -250,14 +270,14 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
         discardTasksAndRestart();
     }
 
-    /** Starts with what an earlier release has stored. */
+    /** Replaces the stored data with events of an earlier release, and recovers the entity from them. */
     public void restartFromEvents(List<Object> events) {
         store.replaceWithEvents(events);
         deliveryTracker.clear();
         discardTasksAndRestart();
     }
 
-    /** The same with a state. */
+    /** Replaces the stored data with a state of an earlier release, and recovers the entity from it. */
     public void restartFromState(Object state) {
         store.replaceWithState(state);
         deliveryTracker.clear();
@@ -301,14 +321,13 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
         }
     }
 
-    /** Who still waits for an answer asks again, which brings it back. */
+    /** Passivates the entity. Requests with a deferred reply are redelivered, which reactivates it. */
     private void passivateIdleEntity() {
         passivate();
         deferredReplies.close();
         runPendingTasks();
     }
 
-    /** A timer is over. */
     void onTimerFired(Object request) {
         idleTimer.reset();
         applyOutputs(behavior.receive(request));
@@ -339,7 +358,7 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
         return targetType == type && targetId.equals(id);
     }
 
-    /** Hands a request to the test, or to the entity itself. */
+    /** Routes an outgoing request to the entity itself if it is the receiver, and otherwise to the test. */
     void deliver(KitMessage request) {
         if (isEntityUnderTest(request.type(), request.id())) {
             enqueueTask(() -> handleSelfMessage(request));
@@ -348,12 +367,14 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
         }
     }
 
-    /** Does something with the next call of the kit, or with this one. For any thread. */
+    /** Queues a task for the next call of {@link #runPendingTasks}. Thread safe. */
     void enqueueTask(Runnable action) {
         pendingTasks.add(action);
     }
 
-    /** Carries out what the behavior decides, in memory. */
+    /**
+     * Activates the entity if needed, passes an input to its behavior, applies the outputs, and runs the pending tasks.
+     */
     void activateAndRun(Function<EntityBehavior, List<BehaviorOutput>> input) {
         ensureActive();
         try {
@@ -371,7 +392,6 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
         idleTimer.reset();
     }
 
-    /** Handles what the entity sent itself. */
     private void handleSelfMessage(KitMessage message) {
         try {
             requireNotOverloaded();
@@ -401,7 +421,8 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
         RetryState retries = deliveryTracker.retryState();
         deliveryTracker.clear();
         deliveryTracker.restore(deliveryState);
-        if (retries != null) { // The test is asked for its answers again, as after a crash.
+        // Drop the outbox's retry state, so that unanswered messages are resent immediately, as after a crash.
+        if (retries != null) {
             deliveryTracker.restoreRetryState(new RetryState(List.of(), List.of(), retries.postponedReminders()));
         }
         behavior = behaviorOf.apply(factory.get());
@@ -431,7 +452,8 @@ public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
         KitOutputHandler result = new KitOutputHandler(this, behavior, store, deliveryTracker, scheduler);
         result.isFromCaller = isFromCaller;
         result.applyOutputs(outputs);
-        if (result.blockedReason != null) { // Only the test can make room, so there is no point in waiting.
+        // A node would queue the request, but here only the test can drain the outbox, so fail immediately.
+        if (result.blockedReason != null) {
             deferredReplies.returnUnsentReplies();
             throw new NotOwner(protocol.name() + " [" + id + "] cannot do this yet: " + result.blockedReason);
         }

@@ -7,11 +7,11 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /**
- * Has an entity in an {@link EntityKit} leave memory when a cluster would: when it has had neither a request nor a timer for as long as its settings
- * say, and no pipe is under way.
+ * Passivates the entity in an {@link EntityKit} when a node would: after it has had no request and no timer for the
+ * configured idle time, provided that no pipe is pending.
  */
 final class KitIdleTimer {
-    /** How often a cluster looks at an entity that it could not let go. */
+    /** How often a node rechecks an idle entity that it could not passivate because of a pending pipe. */
     private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(1);
 
     private final KitScheduler scheduler;
@@ -29,7 +29,7 @@ final class KitIdleTimer {
         this.passivate = passivate;
     }
 
-    /** A request has come, or a timer is over. */
+    /** Restarts the idle period, after a request has arrived or a timer has fired or been canceled. */
     void reset() {
         if (!isDisabled) {
             scheduler.scheduleOnce(this, idleTimeout, this::passivateIfIdle);
@@ -39,7 +39,8 @@ final class KitIdleTimer {
     private void passivateIfIdle() {
         if (hasPipes.getAsBoolean()) {
             scheduler.scheduleOnce(this, RECHECK_INTERVAL, this::passivateIfIdle);
-        } else if (!scheduler.hasEntityTimers()) { // the end of the last one counts as use
+            // With a running timer, no recheck is needed: the idle period restarts when the timer ends.
+        } else if (!scheduler.hasEntityTimers()) {
             passivate.run();
         }
     }

@@ -7,7 +7,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A request that the entity under test has sent, and its pending answer. Tests see it as a {@link Sent}. */
+/**
+ * A request that the entity under test has sent, together with the future of its reply. Tests see it as a {@link Sent}.
+ */
 public final class KitMessage {
     private final Class<?> type;
     private final String id;
@@ -50,7 +52,7 @@ public final class KitMessage {
         }
     }
 
-    /** Fails the request with a timeout, unless it has been answered. */
+    /** Fails the reply with an {@code AskTimeout}, unless it has already completed. */
     void failWithTimeout(Duration timeout) {
         replyFuture.completeExceptionally(KitHost.createAskTimeout(
                 type.getSimpleName() + " [" + id + "]",

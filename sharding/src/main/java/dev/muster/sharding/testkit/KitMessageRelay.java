@@ -25,8 +25,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the requests of the entity in an {@link EntityKit}, and the messages that it has stored, to the test, which answers in place of their receivers; and
- * gives the entity its reminders in virtual time. What the test has answered stays answered, as a receiver handles a message once. Not thread safe.
+ * Delivers the asks, tells and outbox messages of the entity in an {@link EntityKit} to the test, which responds on
+ * behalf of the receivers. It also fires the entity's reminders in virtual time.
+ *
+ * <p>A real receiver handles an outbox message only once. Likewise, when the entity resends a message that the test has
+ * already replied to or rejected, it gets the same response and the test does not see the message again. Not thread
+ * safe.
  */
 final class KitMessageRelay {
     private static final Object REMINDER_TIMER_KEY = new Object();
@@ -37,7 +41,7 @@ final class KitMessageRelay {
     private final KitHost<?> host;
     private final Map<EntityName, Class<?>> receiverTypes = new HashMap<>();
     private final Map<EncodedValue, Object> decodedRequests = new HashMap<>();
-    /** By the number of the message. */
+    /** The outbox messages that the test has seen, keyed by their sequence number. */
     private final Map<Long, KitMessage> sentMessages = new HashMap<>();
 
     KitMessageRelay(TypeProtocol protocol, KitScheduler scheduler, DeliveryTracker deliveryTracker, KitHost<?> host) {
@@ -47,14 +51,14 @@ final class KitMessageRelay {
         this.host = host;
     }
 
-    /** A request as an entity would receive it. */
+    /** Passes a request through the real encoding, and returns it as the receiver would get it. */
     Object encodeAndDecode(Class<?> type, String id, Object request) {
         return host.isEntityUnderTest(type, id)
                 ? CodecRoundTrip.roundTripRequest(protocol, request)
                 : CodecRoundTrip.roundTripRequest(type, request);
     }
 
-    /** Lets a request go that is not stored. */
+    /** Sends an ask or a tell, and schedules the timeout of an ask. */
     void send(KitMessage request, Duration timeout) {
         host.deliver(request);
         if (request.kind() == Sent.Kind.ASK) {
@@ -65,7 +69,10 @@ final class KitMessageRelay {
         }
     }
 
-    /** A request to an entity, as it is stored. */
+    /**
+     * Encodes an outbox message or a reminder, and keeps the receiver's class and the decoded request for its later
+     * delivery.
+     */
     EncodedValue encodeForStorage(Class<?> type, String id, Object request) {
         Object decoded = encodeAndDecode(type, id, request);
         EncodedValue encoded = host.isEntityUnderTest(type, id)
@@ -76,7 +83,10 @@ final class KitMessageRelay {
         return encoded;
     }
 
-    /** The entity has written, or has come into memory: sends what may go, and looks when the next reminder is due. */
+    /**
+     * Sends the outbox messages that are ready and schedules the next reminder. Called after each write and each
+     * activation.
+     */
     void sendOutboxAndScheduleReminder() {
         Outbox outbox = deliveryTracker.outbox();
         if (outbox != null) {
@@ -102,7 +112,7 @@ final class KitMessageRelay {
         sendOutboxAndScheduleReminder();
     }
 
-    /** Postpones a reminder whose handler throws, so that the others still fire. */
+    /** Fires a reminder. If its handler throws, the reminder is postponed so that the others still fire. */
     private void fireReminder(Reminder reminder) {
         Object request = protocol.decodeRequest(reminder.request());
         deliveryTracker.beginReminder(reminder);
@@ -119,7 +129,8 @@ final class KitMessageRelay {
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // the answer comes home by itself
+    // The callback queues the response as a task, so the returned future is not needed.
+    @SuppressWarnings("FutureReturnValueIgnored")
     private void sendOutboxMessage(OutgoingMessage message) {
         KitMessage sentMessage = sentMessages.get(message.number());
         if (sentMessage == null) {
@@ -154,16 +165,18 @@ final class KitMessageRelay {
             return;
         }
         if (failure != null && !(failure instanceof RequestRejected)) {
-            sentMessages.remove(messageNumber); // it comes again
+            sentMessages.remove(messageNumber); // The test sees the resent message as a new one.
             scheduleResend(outbox, message);
             return;
         }
         try {
             runReplyHandler(outbox, message, reply, failure);
-        } catch (ReleaseMismatchException notYet) { // the receiver gives the same answer again
+        } catch (
+                ReleaseMismatchException
+                        notYet) { // The entity cannot accept the reply yet. The resent message gets the same reply.
             scheduleResend(outbox, message);
             return;
-        } catch (EntityException handlerFailed) { // The entity has restarted with a new outbox.
+        } catch (EntityException handlerFailed) { // The entity has restarted, so its outbox is a new instance.
             Outbox restored = deliveryTracker.outbox();
             if (restored != null && restored.findInFlight(messageNumber) != null) {
                 scheduleResend(restored, message);

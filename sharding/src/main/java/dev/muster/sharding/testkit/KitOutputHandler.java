@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out what the entity in an {@link EntityKit} has decided for one input, and keeps what came of it. */
+/**
+ * Applies the outputs that the entity in an {@link EntityKit} has produced for one input, and records the result: the
+ * reply, rejection or failure, and the events that were written.
+ */
 final class KitOutputHandler implements BehaviorOutput.Handler {
     final List<Object> writtenEvents = new ArrayList<>();
 
@@ -28,7 +31,7 @@ final class KitOutputHandler implements BehaviorOutput.Handler {
     @Nullable
     Throwable failure;
 
-    /** Why the write could not start, if the outbox is full. */
+    /** The reason why the write could not start because the outbox is full, and otherwise null. */
     @Nullable
     String blockedReason;
 
@@ -110,7 +113,7 @@ final class KitOutputHandler implements BehaviorOutput.Handler {
         } catch (DeliveryTracker.WriteAbortedException failed) {
             failure = failed.failure();
             return;
-        } catch (Throwable thrown) { // Encoding runs user code.
+        } catch (Throwable thrown) { // Encoding runs user code, such as record accessors, which may throw anything.
             failure = thrown;
             return;
         }

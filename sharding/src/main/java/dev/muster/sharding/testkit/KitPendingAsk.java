@@ -4,7 +4,10 @@ import dev.muster.sharding.EntityException;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The test's side of one ask. It is also the key of the ask's timeout, which outlives a restart of the entity. */
+/**
+ * An ask that the test has sent to the entity. The instance also serves as the scheduler key of the ask's timeout,
+ * which is not canceled when the entity restarts.
+ */
 final class KitPendingAsk {
     private final BiConsumer<@Nullable Object, @Nullable EntityException> onComplete;
     private boolean isCompleted;

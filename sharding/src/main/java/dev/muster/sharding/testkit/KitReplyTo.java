@@ -14,11 +14,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whoever waits for the answer to a request in an {@link EntityKit}.
+ * The reply target of an ask in an {@link EntityKit}. It passes each reply through the real encoding and then to a
+ * callback.
  *
- * @param requestType the class of the request
- * @param onComplete takes the reply, or the failure if the second argument is there
- * @param resend puts the request to the entity once more
+ * @param requestType the class of the request, which determines how the reply is decoded
+ * @param onComplete receives the reply as its first argument, or the failure as its second
+ * @param resend delivers the request to the entity again, if the entity stopped before it replied
  */
 record KitReplyTo(
         TypeProtocol protocol,

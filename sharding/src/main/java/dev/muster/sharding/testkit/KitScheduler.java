@@ -9,14 +9,17 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The virtual time of an {@link EntityKit}, and what is due in it. */
+/**
+ * The virtual clock of an {@link EntityKit} and the tasks that are scheduled on it. Each task has a key, and scheduling
+ * a task replaces any other with the same key.
+ */
 final class KitScheduler {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     private final Map<Object, ScheduledTask> tasks = new LinkedHashMap<>();
     private Instant now = START;
 
-    /** Something due; without a period it happens once. */
+    /** A task that runs at {@code dueAt}. It repeats if it has a period, and otherwise runs once. */
     private record ScheduledTask(Instant dueAt, @Nullable Duration period, Runnable action) {}
 
     Instant now() {
@@ -35,23 +38,29 @@ final class KitScheduler {
         tasks.remove(key);
     }
 
-    /** Whether the entity has a timer: those have names, what else is due has other keys. */
+    /**
+     * Returns whether the entity has a running timer. Entity timers have string keys, and the kit's own tasks have keys
+     * of other types.
+     */
     boolean hasEntityTimers() {
         return tasks.keySet().stream().anyMatch(String.class::isInstance);
     }
 
-    /** Ends all that the entity has under way. Whoever asked it waits on. */
+    /**
+     * Cancels the tasks of the current entity instance. The timeouts of the test's asks remain, because a caller keeps
+     * waiting across a restart.
+     */
     void cancelAllExceptAskTimeouts() {
         tasks.keySet().removeIf(key -> !(key instanceof KitPendingAsk));
     }
 
-    /** Begins anew at another time. */
+    /** Cancels the tasks of the current entity instance and sets the clock, possibly to an earlier time. */
     void resetTo(Instant time) {
         cancelAllExceptAskTimeouts();
         now = time;
     }
 
-    /** Lets time pass; what falls due happens in order. */
+    /** Advances the clock and runs the tasks that become due, in order of their due time. */
     void advance(Duration duration) {
         Instant end = now.plus(duration);
         for (Optional<Object> next = findNextDueKey(end); next.isPresent(); next = findNextDueKey(end)) {

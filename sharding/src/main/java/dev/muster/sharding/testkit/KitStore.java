@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the entity in an {@link EntityKit} has stored, in the real encoding. */
+/** The in-memory store of an {@link EntityKit}. It holds the entity's events and state in their real encoding. */
 final class KitStore {
     private final TypeProtocol protocol;
     private final List<EncodedValue> journal = new ArrayList<>();
@@ -19,12 +19,15 @@ final class KitStore {
         this.protocol = protocol;
     }
 
-    /** All events, as they are read today. */
+    /** Decodes and returns all events, with upcasts applied. */
     List<Object> events() {
         return journal.stream().map(protocol::decodeEvent).toList();
     }
 
-    /** Encodes events. The result appends them, and returns them as they will be read. */
+    /**
+     * Encodes events and checks that they can be decoded. Returns an action that appends them to the journal and
+     * returns their decoded form.
+     */
     Supplier<List<Object>> prepareEvents(List<Object> events) {
         List<EncodedValue> encoded = events.stream().map(protocol::encodeEvent).toList();
         List<Object> decoded = encoded.stream().map(protocol::decodeEvent).toList();
@@ -34,7 +37,7 @@ final class KitStore {
         };
     }
 
-    /** Encodes a state. The result stores it. */
+    /** Encodes a state and checks that it can be decoded. Returns an action that stores it. */
     Runnable prepareState(Object state) {
         EncodedValue encoded = protocol.encodeState(state);
         protocol.decodeState(encoded);
@@ -46,7 +49,10 @@ final class KitStore {
         savedState = null;
     }
 
-    /** Has events as an earlier release has stored them, and nothing else. */
+    /**
+     * Replaces all stored data with events in the encoding of an earlier release. If one cannot be decoded, this throws
+     * and changes nothing.
+     */
     void replaceWithEvents(List<Object> events) {
         List<EncodedValue> stored =
                 events.stream().map(protocol::encodeEventAsDeclaredVersion).toList();
@@ -55,7 +61,10 @@ final class KitStore {
         journal.addAll(stored);
     }
 
-    /** Has a state as an earlier release has stored it, and nothing else. */
+    /**
+     * Replaces all stored data with a state in the encoding of an earlier release. If it cannot be decoded, this throws
+     * and changes nothing.
+     */
     void replaceWithState(Object state) {
         EncodedValue stored = protocol.encodeStateAsDeclaredVersion(state);
         protocol.decodeState(stored);

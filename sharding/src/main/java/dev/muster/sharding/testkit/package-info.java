@@ -1,4 +1,7 @@
-/** Runs one entity for {@link dev.muster.sharding.EntityKit}, with an in-memory store and virtual time. */
+/**
+ * The implementation of {@link dev.muster.sharding.EntityKit}, which runs one entity with an in-memory store and
+ * virtual time.
+ */
 @NullMarked
 package dev.muster.sharding.testkit;
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * safe.
  */
 public final class BlockingCalls {
-    /** Running and queued calls together. */
+    /** The limit on running and queued calls together. */
     static final int MAX_CALLS = 10_000;
 
     private static final int FIRST_JDK_WITH_VIRTUAL_THREADS = 21;

@@ -36,7 +36,7 @@ final class BlockingDetector {
     private final Consumer<ThreadProgress> onSlowInput;
     private Map<ThreadProgress, InputSample> observations = new HashMap<>();
 
-    /** One input of one task. */
+    /** The time that one thread has spent on the same input of the same task, accumulated over successive samples. */
     private static final class InputSample {
         final int task;
         final int input;
@@ -86,7 +86,8 @@ final class BlockingDetector {
             }
         }
         observations = next;
-        return isHandlerBlocked ? blocked : List.of(); // Subtasks always have a handler that waits for them.
+        // Blocked subtasks always have a handler that is waiting for them.
+        return isHandlerBlocked ? blocked : List.of();
     }
 
     private void accumulateAndReport(

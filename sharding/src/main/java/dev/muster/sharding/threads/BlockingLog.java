@@ -8,20 +8,23 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 
-/** Logs handlers that block or wait for a reply. Only the watchdog calls {@link #logBlockedHandler}; the rest is thread safe. */
+/**
+ * Logs handlers that block or wait for a reply. Only the watchdog calls {@link #logBlockedHandler}; the rest is thread
+ * safe.
+ */
 final class BlockingLog {
     static final int MAX_REPORTS_PER_MINUTE = 300;
 
     private static final Logger LOG = OneLineLogger.of(EntityThreads.class);
     private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
 
-    /** Pairs of entity type and request class, so the application's code bounds the size. */
+    /** The pairs of entity type and request class that have been logged. The application's code bounds their number. */
     private final Set<List<String>> warnedOfAwait = ConcurrentHashMap.newKeySet();
 
     private long minuteStartNanos = System.nanoTime();
     private int reportsInMinute;
 
-    /** Carries a stack into the log. */
+    /** A throwable that only carries another thread's stack trace into the log. */
     private static final class ThreadStack extends Throwable {
         private static final long serialVersionUID = 1L;
 

@@ -43,7 +43,9 @@ final class EntityPool implements Executor {
     private int calmSamples;
 
     /**
-     * @param exceptionHandler receives what a task throws
+     * Creates the pool, which starts threads only on demand.
+     *
+     * @param exceptionHandler receives any exception that a task throws
      * @param afterShutdown runs the tasks that arrive after {@link #shutdown}
      */
     EntityPool(
@@ -77,7 +79,6 @@ final class EntityPool implements Executor {
         return threads;
     }
 
-    /** Returns the size of the current tier. */
     int currentTierSize() {
         return current.getParallelism();
     }
@@ -103,7 +104,7 @@ final class EntityPool implements Executor {
             current = tiers.get(index - 1);
             calmSamples = 0;
         }
-        // On every sample, because a caller may have read the previous tier long before it submits its task.
+        // This runs on every sample, because a caller may have read the previous tier long before it submits its task.
         for (Tier tier : tiers.subList(0, highestUsedTier + 1)) {
             if (tier != current) {
                 tier.moveQueuedTasksTo(current);
@@ -181,12 +182,12 @@ final class EntityPool implements Executor {
                 } else {
                     progress.run(work);
                 }
-            } catch (Throwable thrown) { // Nobody joins the task, so the failure would be lost.
+            } catch (Throwable thrown) { // The task is never joined, so the failure would be lost.
                 Thread thread = Thread.currentThread();
                 thread.getUncaughtExceptionHandler().uncaughtException(thread, thrown);
             }
             Thread.interrupted(); // A handler's interrupt flag must not reach the next entity.
-            return false; // Nobody waits for the completion, and publishing it costs an atomic operation.
+            return false; // No thread waits for the completion, and publishing it costs an atomic operation.
         }
 
         @Override

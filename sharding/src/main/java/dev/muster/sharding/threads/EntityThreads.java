@@ -109,7 +109,7 @@ public final class EntityThreads implements Extension {
         return null;
     }
 
-    /** Returns the failure of an entity that waits for its own reply. */
+    /** Creates the exception for an entity that waits for its own reply. */
     public static IllegalStateException selfWaitError(String label) {
         return new IllegalStateException(label + " cannot wait for its own reply, because it handles one request at a"
                 + " time. Call the code directly, or use self().tell(...) or pipe(self().ask(...), ...)");
@@ -132,7 +132,9 @@ public final class EntityThreads implements Extension {
                         Map.Entry::getKey, entry -> entry.getValue().inProgressCount()));
     }
 
-    /** Returns the cause if so many handlers are blocked that other entities have to wait. */
+    /**
+     * Returns a description of the cause if the limit on blocked handlers is reached and other entities are delayed.
+     */
     public Optional<String> saturationReason() {
         if (!isSaturated) {
             return Optional.empty();

@@ -30,7 +30,10 @@ final class PoolDispatcher extends MessageDispatcherConfigurator {
         return dispatcher;
     }
 
-    /** Pekko shuts an executor down when its last actor has stopped, but the pool still runs entities then. */
+    /**
+     * Ignores shutdown. Pekko shuts an executor down when its last actor has stopped, but the pool is still running
+     * entities then.
+     */
     private static final class NonClosingExecutor extends AbstractExecutorService {
         private final Executor pool;
 

@@ -6,8 +6,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one thread of an {@link EntityPool} is doing. Only that thread writes, and the watchdog samples. The counters
- * replace timestamps, because reading the clock would cost as much as a tenth of a request.
+ * Tracks the progress of one thread of an {@link EntityPool}. Only that thread writes, and the watchdog samples.
+ * Counters are used instead of timestamps, because reading the clock would cost as much as a tenth of a request.
  */
 public final class ThreadProgress {
     private static final ThreadLocal<@Nullable ThreadProgress> CURRENT = new ThreadLocal<>();
@@ -16,7 +16,7 @@ public final class ThreadProgress {
     final EntityPool pool;
     final int tier;
 
-    /** Odd while a task runs. */
+    /** Incremented when a task starts and when it ends, so it is odd while a task runs. */
     private final AtomicInteger taskCounter = new AtomicInteger();
 
     private final AtomicInteger inputCounter = new AtomicInteger();

@@ -6,10 +6,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the pieces of large messages together: of one at a time, as a stream sends them. When the network has lost anything between two pieces,
- * the message that they belong to is lost as a whole.
+ * Reassembles a large message from its chunks. A stream sends only one chunked message at a time. If the network loses
+ * anything between two chunks, the whole message is discarded.
  *
- * <p>Not thread safe: an inbound stream owns it.
+ * <p>Not thread safe; it is confined to an inbound stream.
  */
 @Pure
 final class ChunkAssembler {
@@ -18,7 +18,7 @@ final class ChunkAssembler {
     private byte[] bytes = EMPTY;
     private int size;
 
-    /** A piece has arrived; returns the message when it was the last one, otherwise null. */
+    /** Returns the complete message if this was its last chunk, and otherwise null. */
     @Nullable
     Cbor addChunk(MessageChunk chunk) {
         if (chunk.offset() == 0) {
@@ -37,18 +37,17 @@ final class ChunkAssembler {
         return message;
     }
 
-    /** Something was lost: what has begun to arrive does not become whole. */
+    /** Discards the partially received message. */
     void reset() {
         bytes = EMPTY;
         size = 0;
     }
 
-    /** How many bytes wait for more. */
     int bufferedBytes() {
         return size;
     }
 
-    /** Takes memory for what has arrived, not for what a sender says will come. */
+    /** Grows the buffer according to the bytes received, not the total size that the sender claims. */
     private void append(MessageChunk chunk) {
         if (chunk.endOffset() > bytes.length) {
             bytes = Arrays.copyOf(bytes, Math.min(chunk.totalBytes(), Math.max(chunk.endOffset(), 2 * bytes.length)));

@@ -5,7 +5,10 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Props;
 
-/** Hands credit to the outbound streams that it is for. One per node, beside the inbound streams, so that credit never waits behind messages. */
+/**
+ * Passes incoming credit to the outbound streams. Each node has one, separate from the inbound stream actors, so that
+ * credit never queues behind messages.
+ */
 public final class CreditActor extends AbstractActor {
     private final StreamTransport transport;
 

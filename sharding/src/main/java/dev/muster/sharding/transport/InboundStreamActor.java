@@ -23,34 +23,37 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The receiving end of one stream from every other node: hands on what arrives, and returns the credit for it. Its path is the same on all
- * nodes and its reference is compressed by Artery, so that a recipient costs four bytes. Whatever arrives, it throws nothing.
+ * Receives one stream number from every other node, dispatches the messages and returns credit for them. Its actor path
+ * is the same on all nodes, so Artery compresses the recipient to four bytes. It never throws, whatever it receives.
  */
 public final class InboundStreamActor extends AbstractActorWithTimers {
     private static final Logger LOG = OneLineLogger.of(InboundStreamActor.class);
     /**
-     * After how much credit is returned at once. A return costs as much as a batch, so this is a quarter of {@link OutboundStream#WINDOW}; of its bytes
-     * less, as the pieces of a large message use only a part of them.
+     * Credit is sent immediately once this much has been consumed. A credit costs as much as a batch, so the threshold
+     * is a quarter of {@link OutboundStream#WINDOW}. The byte threshold is lower, because the chunks of a large message
+     * use only part of the window.
      */
     static final StreamPosition CREDIT_THRESHOLD = new StreamPosition(64, 256, 64 << 10);
-    /** When less than a step is returned. No sender lacks it; with a short delay, each batch of a quiet stream would get a return of its own. */
+    /**
+     * The delay before credit below the threshold is sent. No sender is blocked on it, and a short delay would cause
+     * one credit per batch on a quiet stream.
+     */
     private static final Duration CREDIT_DELAY = Duration.ofMillis(250);
 
     private final StreamTransport transport;
     private final Binding binding;
     private final Map<NodeId, SenderState> senders = new HashMap<>();
 
-    /** Which stream, and who takes what comes through it. */
+    /** The stream number that this actor serves, and the handler of its messages. */
     record Binding(int stream, TransportHandler handler) {}
 
-    /** A node was removed. */
     record NodeRemoved(NodeId node) implements NoSerializationVerificationNeeded {}
 
     private enum Tick implements NoSerializationVerificationNeeded {
         INSTANCE
     }
 
-    /** A node that sends through this stream. */
+    /** The receive state for one sending node. */
     private static final class SenderState {
         private final NodeId node;
         private final long session;
@@ -65,7 +68,10 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         }
     }
 
-    /** Takes the messages of one batch. Answers are handed on together, as what waits for them may take its time. */
+    /**
+     * Dispatches the messages of one batch. Replies are collected and completed together on another executor, because
+     * their callbacks may block.
+     */
     private final class BatchDispatcher implements StreamItemCodec.Handler {
         private final NodeId from;
         private final ChunkAssembler assembler;
@@ -163,7 +169,7 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         return system.systemActorOf(props, nameOf(binding.stream()));
     }
 
-    /** Part of the path that other nodes send to, so it must not change. */
+    /** The name is part of the actor path that other nodes send to, so it must not change. */
     static String nameOf(int stream) {
         return "muster-gateway-" + stream;
     }
@@ -223,7 +229,10 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         }
     }
 
-    /** Who sent a batch; null when it is not for this run of this node, or from one that was removed, or of an older session. */
+    /**
+     * Returns the state of the batch's sender, creating it if needed. Returns null if the batch is addressed to another
+     * uid or stream, comes from a removed node or an older session, or would exceed the limit of senders.
+     */
     private @Nullable SenderState senderStateFor(StreamBatch batch) {
         if (batch.toUid() != transport.self().uid() || batch.stream() != binding.stream()) {
             return null;

@@ -16,23 +16,39 @@ import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of the streams to another node. Messages wait in a queue, within the bounds of those who fill it; one task at a time sends what is there, as
- * batches, as far as the credit goes. So a batch is as large as the sender is behind: under light load each message goes at once and alone.
+ * One of the ordered message streams to another node. Senders add messages to a bounded queue, and a single task drains
+ * the queue in batches as far as the receiver's credit allows. The batch size adapts to the backlog: under light load,
+ * each message is sent immediately in its own batch.
  *
- * <p>Order is kept from the moment a message is taken. Thread safe; what is marked so belongs to the task.
+ * <p>A message that is larger than a batch is split into chunks, one per batch, and messages to other entities may pass
+ * it (see {@link SendSequencer}). Requests to one entity keep the order in which they were enqueued.
+ *
+ * <p>Thread safe. Some fields are accessed only by the send task, as their comments note.
  */
 public final class OutboundStream implements Runnable {
-    /** How many requests may wait, and how many answers. */
+    /** The maximum number of queued requests and, separately, of queued replies. */
     public static final int MAX_QUEUED = 10_000;
-    /** No further request is taken when those that wait have so many bytes. Only large ones count, as the others have little. */
+    /**
+     * Further requests are rejected once the queued ones reach this size. Requests that are not yet encoded are small
+     * and do not count.
+     */
     static final long MAX_QUEUED_BYTES = 64 << 20;
-    /** How much may be under way to the receiver. Of four streams, the batches fit the queue of Artery, which drops what does not. */
+    /**
+     * The flow control window. The batches of all four streams must fit in Artery's outbound queue, which drops any
+     * overflow.
+     */
     static final StreamPosition WINDOW = new StreamPosition(256, 1024, 1 << 20);
-    /** How many messages one batch may have. */
+
     static final int MAX_BATCH_MESSAGES = 64;
-    /** How many bytes one batch may have, unless its only message has more and the receiver takes no pieces. */
+    /**
+     * The maximum size of a batch, unless it consists of one larger message for a receiver that does not support
+     * chunks.
+     */
     static final int MAX_BATCH_BYTES = 32 << 10;
-    /** How much may be under way when another piece follows, unless others wait: so a small message that comes next finds the way almost free. */
+    /**
+     * While no other message is waiting, chunks are sent only up to this many bytes in flight, so that the next small
+     * message is not stuck behind a full window.
+     */
     private static final int MAX_IN_FLIGHT_BYTES_BEFORE_CHUNK = 256 << 10;
 
     private static final Duration CREDIT_PROBE_INTERVAL = Duration.ofSeconds(1);
@@ -44,46 +60,45 @@ public final class OutboundStream implements Runnable {
     private final RemoteReceiver receiver;
     private final Queue<StreamItem> queue = new ConcurrentLinkedQueue<>();
     private final AtomicInteger queuedCount = new AtomicInteger();
-    /** How many bytes the requests have that wait. */
     private final AtomicLong queuedBytes = new AtomicLong();
-    /** How many of the messages in the queue are answers, or requests that are given back. */
+    /** The number of replies and returned tells in the queue. */
     private final AtomicInteger queuedReplies = new AtomicInteger();
 
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private volatile boolean isClosed;
 
     private volatile BlockedOn blockedOn = BlockedOn.NONE;
-    /** Behind what was sent last. */
+    /** The position after the last batch that was sent. */
     private volatile StreamPosition sent = StreamPosition.START;
-    /** What the receiver has taken, as it said last. */
+    /** The latest position that the receiver has acknowledged. */
     private volatile StreamPosition acknowledged = StreamPosition.START;
-    /** It is time to ask what the receiver has taken. */
+    /** Set by a tick to make the blocked send task check whether a credit probe is due. */
     private volatile boolean isProbeCheckDue;
 
-    /** The task's. */
+    /** Confined to the send task. */
     private final SendWindow window = new SendWindow(WINDOW, CREDIT_PROBE_INTERVAL.toNanos());
-    /** The task's. */
+    /** Confined to the send task. */
     private final SendSequencer sequencer;
-    /** The task's: the message that is next, if it has been taken from the queue already. */
+    /** The next message to send, if it has already been dequeued. Confined to the send task. */
     private @Nullable EncodedItem nextItem;
-    /** The task's: the large message that is on its way in pieces. */
+    /** The message that is being sent in chunks. Confined to the send task. */
     private @Nullable EncodedItem largeItem;
-    /** The task's: where the next piece of it begins. */
+    /** The offset of that message's next chunk. Confined to the send task. */
     private int largeItemOffset;
-    /** The task's: the batch before has a piece. */
+    /** Confined to the send task. */
     private boolean lastBatchHadChunk;
-    /** The task's: those who asked the node have learned that it was removed. */
+    /** Whether the asks sent to the removed node have been failed. Confined to the send task. */
     private boolean isRemovalReported;
 
-    /** What has no credit, and waits for it. */
+    /** Which messages are blocked waiting for credit. */
     private enum BlockedOn {
         NONE,
-        /** A piece of a large message; others may go. */
+        /** Only the chunks of a large message are blocked; other messages can be sent. */
         CHUNKS,
         ALL
     }
 
-    /** Where a stream leads: which of those to a node, and which use of it. */
+    /** Identifies the receiving node, the stream number and the session. */
     record Destination(NodeId node, int stream, long session) {}
 
     private record EncodedItem(StreamItem item, Cbor frame) {}
@@ -101,9 +116,10 @@ public final class OutboundStream implements Runnable {
     }
 
     /**
-     * Takes a request, unless too many wait already.
+     * Enqueues a request, or returns false if the queue is full.
      *
-     * @throws UnserializableMessage when it was told, so that nobody waits for an answer, and the node does not take one that is so large
+     * @throws UnserializableMessage if the request is a tell, which has no reply to fail, and exceeds the receiver's
+     *     size limit
      */
     boolean offerRequest(StreamItem.Request request) {
         if (request.delivery().replyTo().isOneWay()) {
@@ -117,7 +133,7 @@ public final class OutboundStream implements Runnable {
         return true;
     }
 
-    /** Takes an answer; drops it when too many wait already. */
+    /** Enqueues a reply, or drops it if too many replies are queued. */
     public void sendReply(long correlationId, EncodedReply answer) {
         if (queuedReplies.get() >= MAX_QUEUED) {
             transport.counters().unsentReplies.increment();
@@ -127,7 +143,7 @@ public final class OutboundStream implements Runnable {
         enqueue(new StreamItem.Reply(correlationId, answer));
     }
 
-    /** Takes a request that the node had told, to give it back; drops it when too many answers wait already. */
+    /** Enqueues a tell to be returned to the node that sent it, or drops it if too many replies are queued. */
     void returnTell(RequestDelivery tell, String reason) {
         if (queuedReplies.get() >= MAX_QUEUED) {
             transport.counters().undeliveredRequests.increment();
@@ -137,7 +153,10 @@ public final class OutboundStream implements Runnable {
         enqueue(new StreamItem.ReturnedTell(tell, reason));
     }
 
-    /** Takes an item however many wait. For what is bounded elsewhere: requests that were held until their owner was known, and flushes. */
+    /**
+     * Enqueues an item regardless of the queue limits. Used for items that are bounded elsewhere, such as previously
+     * held requests and flush markers.
+     */
     void enqueue(StreamItem item) {
         queuedCount.incrementAndGet();
         adjustQueuedBytes(item, 1);
@@ -147,7 +166,7 @@ public final class OutboundStream implements Runnable {
         }
     }
 
-    /** The receiver has taken everything up to a position. One thread at a time. */
+    /** Records that the receiver has consumed the stream up to a position. Must be called by one thread at a time. */
     void onCredit(long session, StreamPosition position) {
         if (session != destination.session() || !position.isAtMost(sent)) {
             transport.counters().strayBatches.increment();
@@ -158,7 +177,6 @@ public final class OutboundStream implements Runnable {
         }
     }
 
-    /** Time has passed. */
     void tick(long nowNanos) {
         if (blockedOn != BlockedOn.NONE) {
             isProbeCheckDue = true;
@@ -166,13 +184,12 @@ public final class OutboundStream implements Runnable {
         }
     }
 
-    /** The node has been removed: what waits is dropped, and who asked learns it. */
+    /** Closes the stream because the node was removed. Queued messages are dropped, and their asks fail. */
     void close() {
         isClosed = true;
         schedule();
     }
 
-    /** How many messages wait. */
     public int queuedCount() {
         return queuedCount.get();
     }
@@ -218,11 +235,11 @@ public final class OutboundStream implements Runnable {
         }
     }
 
-    /** Sends one batch; false when there is nothing to send, or no credit. */
+    /** Sends one batch. Returns false if there is nothing to send or no credit. */
     private boolean sendBatch() {
         FrameWriter items = new FrameWriter(StreamItemCodec.VERSION);
-        boolean skipChunk =
-                lastBatchHadChunk && nextItem != null; // then the message has this batch for itself and others
+        // The waiting message did not fit beside the last chunk, so this batch has no chunk.
+        boolean skipChunk = lastBatchHadChunk && nextItem != null;
         int chunkCount = !skipChunk && tryAddChunk(items) ? 1 : 0;
         int messages = chunkCount;
         while (messages < MAX_BATCH_MESSAGES) {
@@ -249,7 +266,10 @@ public final class OutboundStream implements Runnable {
         return true;
     }
 
-    /** Adds a piece of a large message: one to a batch, so that neither it nor the others have to wait for long. */
+    /**
+     * Adds the next chunk of a large message, if there is credit. A batch has at most one chunk, so that neither the
+     * large message nor the others are starved.
+     */
     private boolean tryAddChunk(FrameWriter items) {
         EncodedItem message = peekLargeItem();
         if (message == null) {
@@ -271,7 +291,7 @@ public final class OutboundStream implements Runnable {
         return true;
     }
 
-    /** The large message whose pieces are next; null when none waits. */
+    /** Returns the large message whose chunks are sent next, or null if there is none. */
     private @Nullable EncodedItem peekLargeItem() {
         while (largeItem == null) {
             StreamItem item = sequencer.peekLarge();
@@ -286,7 +306,7 @@ public final class OutboundStream implements Runnable {
         return largeItem;
     }
 
-    /** Whether a large message has come to light of which no piece could be sent yet. */
+    /** Returns whether a large message has been dequeued but none of its chunks has been sent yet. */
     private boolean hasUnstartedLargeItem() {
         return largeItem == null && sequencer.peekLarge() != null;
     }
@@ -297,7 +317,10 @@ public final class OutboundStream implements Runnable {
         sequencer.finishLarge();
     }
 
-    /** Whether no credit came after {@code lastAcknowledged}; asks for it when that has been so for long. */
+    /**
+     * Marks the stream as blocked and returns true, unless new credit has arrived since {@code lastAcknowledged}. Sends
+     * a credit probe if the stream has been blocked for too long.
+     */
     private boolean blockAndProbeIfDue(StreamPosition lastAcknowledged) {
         window.markBlocked(System.nanoTime());
         blockedOn = nextItem == null ? BlockedOn.CHUNKS : BlockedOn.ALL;
@@ -326,7 +349,7 @@ public final class OutboundStream implements Runnable {
                 transport.creditActor());
     }
 
-    /** The message that is next; null when none waits. */
+    /** Returns the next unchunked message, or null if there is none. */
     private @Nullable EncodedItem peekNextItem() {
         while (nextItem == null) {
             StreamItem item = sequencer.pollSmall(this::poll);
@@ -338,7 +361,10 @@ public final class OutboundStream implements Runnable {
         return nextItem;
     }
 
-    /** A message as it travels; null when it cannot, which whoever asked has learned then. */
+    /**
+     * Encodes a message. If it cannot be encoded or the receiver does not support it, notifies its sender and returns
+     * null.
+     */
     private @Nullable EncodedItem encodeOrReject(StreamItem item) {
         try {
             if (item instanceof StreamItem.Request request && !receiver.accepts(request)) {
@@ -362,7 +388,7 @@ public final class OutboundStream implements Runnable {
         return item;
     }
 
-    /** A message does not wait any more, though it was not sent. */
+    /** Removes a message that will not be sent from the queue counters. */
     private void untrackUnsent(StreamItem item) {
         queuedCount.decrementAndGet();
         adjustQueuedBytes(item, -1);

@@ -5,9 +5,12 @@ import dev.muster.sharding.request.RequestDelivery;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** The streams from this node to another. What has the same key takes the same stream, where order is kept. Thread safe. */
+/**
+ * The streams from this node to one other node. Messages with the same key use the same stream, which preserves their
+ * order. Thread safe.
+ */
 public final class OutboundStreams {
-    /** How many there are. */
+    /** The number of streams between two nodes in each direction. */
     public static final int PER_NODE = 4;
 
     private final List<OutboundStream> streams;
@@ -19,40 +22,41 @@ public final class OutboundStreams {
                 .toList();
     }
 
-    /** Sends a request; false when too many wait for their turn already: then nothing was taken. */
+    /** Enqueues a request, or returns false if the stream's queue is full. */
     public boolean offer(int shard, long epoch, RequestDelivery delivery) {
         return streamForKey(delivery.entityId().hashCode())
                 .offerRequest(new StreamItem.Request(shard, epoch, delivery));
     }
 
-    /** Sends a request that has waited for the way to be known, however many wait for their turn. */
+    /** Enqueues a request that was held until its shard was located, regardless of the queue limit. */
     public void sendHeld(int shard, long epoch, RequestDelivery delivery) {
         streamForKey(delivery.entityId().hashCode()).enqueue(new StreamItem.Request(shard, epoch, delivery));
     }
 
-    /** Says, behind everything on each stream, that a shard gets no more requests in an ownership epoch. */
+    /**
+     * Enqueues a flush marker on every stream, to signal that the shard receives no more requests in this ownership
+     * epoch.
+     */
     public void flush(String entityType, int shard, long epoch, long round) {
         StreamItem.FlushMarker flushMarker = new StreamItem.FlushMarker(entityType, shard, epoch, round);
         streams.forEach(stream -> stream.enqueue(flushMarker));
     }
 
-    /** The stream with that number, 0 to 3. */
+    /** Returns the stream with the given number, from 0 to 3. */
     OutboundStream streamAt(int number) {
         return streams.get(number);
     }
 
-    /** The stream of a key. */
     public OutboundStream streamForKey(int key) {
         int spread = key * 0x9E37_79B9;
         return streams.get(spread >>> (Integer.SIZE - Integer.numberOfTrailingZeros(PER_NODE)));
     }
 
-    /** The node has been removed. */
+    /** Closes all streams because the node was removed. */
     void close() {
         streams.forEach(OutboundStream::close);
     }
 
-    /** Time has passed. */
     void tick(long nowNanos) {
         streams.forEach(stream -> stream.tick(nowNanos));
     }

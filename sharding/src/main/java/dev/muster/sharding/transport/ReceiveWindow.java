@@ -4,10 +4,10 @@ import dev.muster.membership.wire.Pure;
 import java.util.Optional;
 
 /**
- * The receiver's side of a stream's flow control: which batches are new, and when to tell the sender what has been taken. What
- * the network lost is seen as a gap and counted as taken, so that its credit is not lost too.
+ * The receiver's side of a stream's flow control. It detects duplicate batches and decides when to send credit. A batch
+ * that the network lost shows up as a gap and is acknowledged too, so that its credit is not lost.
  *
- * <p>Not thread safe: an inbound stream owns it.
+ * <p>Not thread safe; it is confined to an inbound stream.
  */
 @Pure
 public final class ReceiveWindow {
@@ -21,10 +21,10 @@ public final class ReceiveWindow {
     private long lostMessages;
 
     /**
-     * For a stream of which nothing has arrived.
+     * Creates the window of a new stream.
      *
-     * @param creditThreshold how much of it makes a return due at once
-     * @param delayNanos how long less than that may wait for more
+     * @param creditThreshold the amount of unacknowledged data at which credit is sent immediately
+     * @param delayNanos how long credit below the threshold may be delayed
      */
     public ReceiveWindow(StreamPosition creditThreshold, long delayNanos) {
         this.creditThreshold = creditThreshold;
@@ -32,11 +32,11 @@ public final class ReceiveWindow {
     }
 
     /**
-     * A batch has arrived.
+     * Records the arrival of a batch.
      *
-     * @param startPosition where it begins
-     * @param messages how many messages it has; none when the sender asks what has been taken
-     * @return whether its messages are to be taken; those of a batch that came before are not
+     * @param startPosition the stream position at which the batch begins
+     * @param messages the number of messages; 0 for a credit probe
+     * @return true if the messages should be dispatched, or false if the batch is a duplicate or out of date
      */
     public boolean onBatch(StreamPosition startPosition, int messages, int bytes, long nowNanos) {
         if (!received.isAtMost(startPosition)) {
@@ -52,7 +52,7 @@ public final class ReceiveWindow {
         return true;
     }
 
-    /** What to tell the sender now: up to where everything has been taken. None when there is nothing new, or it may wait. */
+    /** Returns the position to acknowledge now, or empty if there is nothing new or the credit can still be delayed. */
     public Optional<StreamPosition> pollCredit(long nowNanos) {
         boolean isThresholdReached = received.minus(acknowledged).reachesAnyLimitOf(creditThreshold);
         boolean isDue =
@@ -66,12 +66,12 @@ public final class ReceiveWindow {
         return Optional.of(received);
     }
 
-    /** Whether a return will be due after a while, if it is not due now. */
+    /** Returns whether credit is due now or will become due after the delay. */
     public boolean hasPendingCredit() {
         return hasPendingCredit;
     }
 
-    /** How many messages the network has lost so far. */
+    /** Returns the number of messages that the network has lost so far. */
     public long lostMessages() {
         return lostMessages;
     }

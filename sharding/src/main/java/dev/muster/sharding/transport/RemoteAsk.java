@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** An ask of another node; the answer goes into a stream to it. Thread safe. */
+/** The reply target for an ask from another node. It sends the reply on a stream to that node. Thread safe. */
 public final class RemoteAsk implements ReplyTo {
     private final OutboundStream replyStream;
     private final long correlationId;
@@ -22,9 +22,9 @@ public final class RemoteAsk implements ReplyTo {
     private final AtomicBoolean isAnswered = new AtomicBoolean();
 
     /**
-     * An ask of the node at the end of the stream {@code replyStream}, which has that number there.
+     * Creates the reply target for an ask from the node that {@code replyStream} leads to.
      *
-     * @param timeoutMillis how much longer the caller was going to wait when the request left; negative if unknown
+     * @param timeoutMillis how much longer the caller was going to wait when the request was sent; negative if unknown
      */
     public RemoteAsk(
             OutboundStream replyStream,

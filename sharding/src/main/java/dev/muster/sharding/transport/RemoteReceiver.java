@@ -10,11 +10,14 @@ import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.RequestDelivery;
 import org.jspecify.annotations.Nullable;
 
-/** The node at the end of a stream: which messages it takes, whether in pieces, and what becomes of the others. Thread safe. */
+/**
+ * Represents the node at the other end of an outbound stream. It checks which messages that node accepts and whether
+ * they need chunking, and fails those that cannot be sent. Thread safe.
+ */
 final class RemoteReceiver {
     private final StreamTransport transport;
     private final NodeId node;
-    /** What the node takes in pieces; null as long as it does not say it. */
+    /** The size limit for chunked messages, or null until the node has advertised one. */
     private volatile @Nullable MessageLimit chunkedLimit;
 
     RemoteReceiver(StreamTransport transport, NodeId node) {
@@ -26,12 +29,10 @@ final class RemoteReceiver {
         return node;
     }
 
-    /** Whether the node knows the answer "not yet". */
     boolean supportsNotYetStatus() {
         return transport.handler().supportsNotYetStatus(node);
     }
 
-    /** How large a message may be. */
     MessageLimit messageLimit() {
         MessageLimit cached = chunkedLimit;
         if (cached != null) {
@@ -45,19 +46,18 @@ final class RemoteReceiver {
         return limit;
     }
 
-    /** Whether a message goes to the node in pieces. */
     boolean needsChunking(StreamItem item) {
         if (item.payloadBytes() <= OutboundStream.MAX_BATCH_BYTES) {
             return false;
         }
-        messageLimit(); // finds it out
+        messageLimit(); // Initializes the cached limit.
         return chunkedLimit != null;
     }
 
     /**
-     * Checks a request.
+     * Checks the size of a request.
      *
-     * @throws UnserializableMessage when the node does not take one that is so large
+     * @throws UnserializableMessage if the request exceeds the node's size limit
      */
     void requireWithinSizeLimit(StreamItem.Request request) {
         RequestDelivery delivery = request.delivery();
@@ -67,21 +67,24 @@ final class RemoteReceiver {
         }
     }
 
-    /** Checks a request as {@link #requireWithinSizeLimit} does; false when the node does not know its kind of key. */
+    /**
+     * Checks the size like {@link #requireWithinSizeLimit}, and returns false if the node does not support the
+     * request's kind of key.
+     */
     boolean accepts(StreamItem.Request request) {
         requireWithinSizeLimit(request);
         DeliveryKey key = request.delivery().key();
         return key == null || transport.handler().supportsKey(node, key);
     }
 
-    /** A request that the node does not take comes again. */
+    /** Makes the sender retry a request that the node's release does not support. */
     void retryUnsupported(RequestDelivery delivery) {
         String text = delivery.label() + " is on " + node.address() + ", whose release does not support "
                 + (delivery.key() instanceof IdempotencyKey ? "once(...)" : "thenSend(...)");
         transport.replyExecutor().execute(() -> delivery.replyTo().requestRetry(delivery, text));
     }
 
-    /** A message is too large, or cannot be encoded. */
+    /** Fails a message that is too large or cannot be encoded. */
     void rejectUnserializable(StreamItem item, String reason) {
         transport.counters().unserializableMessages.increment();
         if (item instanceof StreamItem.Request request) {
@@ -89,7 +92,7 @@ final class RemoteReceiver {
         }
     }
 
-    /** The node was removed before a message was sent to it. */
+    /** Fails or counts a message that was still queued when the node was removed. */
     void failUnsent(StreamItem item) {
         if (item instanceof StreamItem.Request request) {
             transport.counters().unsentRequests.increment();
@@ -103,7 +106,7 @@ final class RemoteReceiver {
         }
     }
 
-    /** Not here: whoever asked may have attached anything. */
+    /** Completes on another thread, because the caller's callbacks may block. */
     private void failAsync(RequestDelivery delivery, ReplyStatus status, String text) {
         transport.replyExecutor().execute(() -> delivery.replyTo().fail(status, text));
     }

@@ -4,7 +4,10 @@ import dev.muster.membership.NodeId;
 import dev.muster.sharding.request.OneWayReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
 
-/** Stands for whoever on another node tells something through a stream; what goes back takes the same way. Thread safe. */
+/**
+ * The reply target for tells from another node. It returns a tell that must be retried on the stream with the same
+ * number. Thread safe.
+ */
 record RemoteTell(StreamTransport transport, NodeId from, int stream) implements OneWayReplyTo {
     @Override
     public void requestRetry(RequestDelivery request, String reason) {

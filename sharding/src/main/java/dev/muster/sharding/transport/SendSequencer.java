@@ -14,30 +14,32 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which message of a stream is next, when large ones travel in pieces and others pass between these. Requests to one entity keep their order, and what
- * says that a shard gets no more requests stays behind all of them.
+ * Decides which message a stream sends next, given that large messages are sent in chunks and other messages may pass
+ * them. Requests to one entity keep their order, and a flush marker stays behind all requests to its shard.
+ *
+ * <p>A large message opens a <em>lane</em> for its entity, in which later requests to that entity wait:
  *
  * <pre>
- *   queue --+-------------------------------------------> next()
- *       ^   |
- *       |   +--> a line for each entity: large, small, small
- *       |                                  |      |      |
- *       |                               large()   |      |
- *       +---- once that has left -----------------+------+
+ * queue --+------------------------------------------&gt; pollSmall()
+ *     ^   |
+ *     |   +--&gt; one lane per entity: large, small, small
+ *     |                               |      |      |
+ *     |                         peekLarge()  |      |
+ *     +---- after finishLarge() -------------+------+
  * </pre>
  *
- * <p>Not thread safe: an outbound stream owns it.
+ * <p>Not thread safe; it is confined to an outbound stream.
  */
 @Pure
 final class SendSequencer {
     private final Predicate<StreamItem> isLarge;
-    /** Each begins with a large message. */
+    /** Each lane starts with a large message. */
     private final Map<Object, Deque<StreamItem>> lanes = new LinkedHashMap<>();
-    /** How many requests for a shard are in lines. */
+    /** The number of requests that are waiting in lanes, for each shard. */
     private final Map<ShardKey, Integer> waitingRequestsByShard = new HashMap<>();
-    /** Those that wait for requests in lines. */
+    /** The flush markers that must wait for requests in lanes. */
     private final List<StreamItem.FlushMarker> waitingMarkers = new ArrayList<>();
-    /** What has waited behind a large message that has left; there may be large ones among it. */
+    /** The items that waited behind a finished large message. They may include other large messages. */
     private final Deque<StreamItem> released = new ArrayDeque<>();
 
     private record EntityKey(String type, String id) {}
@@ -48,7 +50,10 @@ final class SendSequencer {
         this.isLarge = isLarge;
     }
 
-    /** Takes the message that is next and travels at once, from {@code queue} if none is in front of that; null when there is none. */
+    /**
+     * Returns the next message that needs no chunking, or null if there is none. Released items take precedence over
+     * {@code queue}.
+     */
     @Nullable
     StreamItem pollSmall(Supplier<@Nullable StreamItem> queue) {
         StreamItem item = released.isEmpty() ? queue.get() : released.remove();
@@ -58,13 +63,16 @@ final class SendSequencer {
         return item;
     }
 
-    /** The large message whose pieces are next, until it {@link #finishLarge}; null when there is none. */
+    /**
+     * Returns the large message whose chunks are sent next, or null if there is none. The result stays the same until
+     * {@link #finishLarge} is called.
+     */
     @Nullable
     StreamItem peekLarge() {
         return lanes.isEmpty() ? null : lanes.values().iterator().next().element();
     }
 
-    /** All pieces of the large message were sent, or it was refused: what is behind it is in front of the queue now. */
+    /** Called when the large message has been fully sent or rejected. The items behind it move ahead of the queue. */
     void finishLarge() {
         Iterator<Deque<StreamItem>> first = lanes.values().iterator();
         Deque<StreamItem> lane = first.next();
@@ -76,7 +84,7 @@ final class SendSequencer {
                 !waitingRequestsByShard.containsKey(shardKeyOf(flushMarker)) && released.add(flushMarker));
     }
 
-    /** Takes any message, large or not; null when there is none. */
+    /** Removes and returns any message, large or small, or null if there is none. */
     @Nullable
     StreamItem pollAny(Supplier<@Nullable StreamItem> queue) {
         StreamItem large = peekLarge();
@@ -98,7 +106,7 @@ final class SendSequencer {
         Object key = item instanceof StreamItem.Request request
                 ? new EntityKey(
                         request.delivery().entityType(), request.delivery().entityId())
-                : new Object(); // others have no order
+                : new Object(); // Other items need no ordering.
         if (!opensLane && !lanes.containsKey(key)) {
             return false;
         }

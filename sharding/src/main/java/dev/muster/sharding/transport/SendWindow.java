@@ -3,14 +3,14 @@ package dev.muster.sharding.transport;
 import dev.muster.membership.wire.Pure;
 
 /**
- * The sender's side of a stream's flow control: what has been sent and not been taken by the receiver stays within a limit. Only
- * a message that is larger than the limit goes beyond it, and only when nothing else is under way.
+ * The sender's side of a stream's flow control. It keeps the amount of unacknowledged data within a limit. A single
+ * message may exceed the limit, but only if nothing else is in flight.
  *
- * <p>The receiver returns credit as the position up to which it has taken everything. A return can therefore be repeated,
- * overtaken by a later one, or lost before a later one, and never counts twice. When the last one is lost, or the last batch
- * was, a sender without credit would wait for ever: it is told by {@link #tryStartProbe} to ask.
+ * <p>A credit carries the absolute position that the receiver has consumed, so it can be duplicated, reordered or
+ * superseded without counting twice. If the last credit or the last batch is lost, a blocked sender would wait forever,
+ * so {@link #tryStartProbe} indicates when to request credit again.
  *
- * <p>Not thread safe: an outbound stream owns it.
+ * <p>Not thread safe; it is confined to an outbound stream.
  */
 @Pure
 public final class SendWindow {
@@ -22,24 +22,24 @@ public final class SendWindow {
     private long blockedAtNanos;
 
     /**
-     * For a stream of which nothing has been sent.
+     * Creates the window of a new stream.
      *
-     * @param limit how much may be under way
-     * @param probeIntervalNanos how long a sender without credit waits before it asks for it
+     * @param limit the maximum amount of data in flight
+     * @param probeIntervalNanos how long a blocked sender waits before it requests credit
      */
     public SendWindow(StreamPosition limit, long probeIntervalNanos) {
         this.limit = limit;
         this.probeIntervalNanos = probeIntervalNanos;
     }
 
-    /** Whether one more batch of that size may be sent now. */
+    /** Returns whether one more batch of this size may be sent now. */
     public boolean hasCreditFor(int messages, int bytes) {
         StreamPosition inFlight = inFlight();
         boolean isAlone = inFlight.equals(StreamPosition.START) && messages == 1;
         return isAlone || inFlight.plusBatch(messages, bytes).isAtMost(limit);
     }
 
-    /** Sends a batch, which {@link #hasCreditFor} must have admitted; returns the position in front of it. */
+    /** Records a batch that {@link #hasCreditFor} has allowed, and returns the position at which it starts. */
     public StreamPosition recordSent(int messages, int bytes) {
         if (!hasCreditFor(messages, bytes)) {
             throw new AssertionError("No credit for " + messages + " messages, " + bytes + " bytes: sent " + sent
@@ -50,7 +50,10 @@ public final class SendWindow {
         return startPosition;
     }
 
-    /** The receiver has taken everything up to {@code position}; what lies behind an earlier return, or was never sent, is ignored. */
+    /**
+     * Records that the receiver has consumed the stream up to {@code position}. A position that is stale or was never
+     * sent is ignored.
+     */
     public void onCredit(StreamPosition position) {
         if (acknowledged.isAtMost(position) && position.isAtMost(sent) && !position.equals(acknowledged)) {
             acknowledged = position;
@@ -58,7 +61,7 @@ public final class SendWindow {
         }
     }
 
-    /** There is something to send and no credit for it. */
+    /** Records that a message is waiting for credit. */
     public void markBlocked(long nowNanos) {
         if (!isBlocked) {
             isBlocked = true;
@@ -66,7 +69,10 @@ public final class SendWindow {
         }
     }
 
-    /** Whether it is time to ask the receiver what it has taken; true once per patience while no credit comes. */
+    /**
+     * Returns whether to send a credit probe now. The result is true once per probe interval while the sender is
+     * blocked.
+     */
     public boolean tryStartProbe(long nowNanos) {
         if (!isBlocked || nowNanos - blockedAtNanos < probeIntervalNanos) {
             return false;
@@ -75,12 +81,12 @@ public final class SendWindow {
         return true;
     }
 
-    /** Behind everything that has been sent. */
+    /** Returns the position after the last batch that was sent. */
     public StreamPosition sent() {
         return sent;
     }
 
-    /** What has been sent and not been taken. */
+    /** Returns the amount that has been sent but not acknowledged. */
     public StreamPosition inFlight() {
         return sent.minus(acknowledged);
     }

@@ -5,14 +5,14 @@ import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.Envelope;
 
 /**
- * Some messages of a stream, in their order.
+ * A group of consecutive messages on a stream.
  *
- * @param from the node that sends
- * @param toUid the run of the process that is meant, as its address may have a new one
- * @param session which use of the streams between the two nodes it belongs to; a later one is greater
- * @param startPosition where the batch begins
- * @param messageCount how many there are; none when the sender only asks what has been taken
- * @param items a frame of {@link StreamItemCodec}
+ * @param from the sending node
+ * @param toUid the uid of the intended receiver, because a restarted process may have taken over its address
+ * @param session identifies this use of the streams between the two nodes; a later session has a higher number
+ * @param startPosition the stream position at which the batch begins
+ * @param messageCount the number of messages; 0 for a probe that only requests credit
+ * @param items the messages, encoded by {@link StreamItemCodec}
  */
 public record StreamBatch(
         NodeId from, long toUid, int stream, long session, StreamPosition startPosition, int messageCount, Cbor items)

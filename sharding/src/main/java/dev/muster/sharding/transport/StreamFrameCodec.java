@@ -5,9 +5,9 @@ import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.request.WireFields;
 
-/** What the two ends of a stream send each other, as frames. */
+/** Encodes and decodes the batches and credits that the two ends of a stream exchange. */
 public final class StreamFrameCodec {
-    /** So far that no stream gets there, and so near that adding a batch does not overflow. */
+    /** Large enough that no stream reaches it, and small enough that adding a batch cannot overflow. */
     private static final long MAX_POSITION = Long.MAX_VALUE / 2;
 
     private StreamFrameCodec() {}

@@ -5,12 +5,15 @@ import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.RequestDelivery;
 
-/** One message of a stream. */
+/** One message on a stream. */
 public sealed interface StreamItem {
-    /** How many bytes its value has; 0 for one that is encoded when it leaves, as only small ones are. */
+    /**
+     * Returns the size of the encoded payload. Returns 0 for a request that is not encoded until it is sent, which
+     * applies only to small requests.
+     */
     int payloadBytes();
 
-    /** A request for an entity of a shard, in the ownership epoch {@code epoch} of its owner. */
+    /** A request to an entity, addressed to one ownership epoch of its shard. */
     record Request(int shard, long epoch, RequestDelivery delivery) implements StreamItem {
         @Override
         public int payloadBytes() {
@@ -18,7 +21,7 @@ public sealed interface StreamItem {
         }
     }
 
-    /** The answer to an ask of the node it goes to. */
+    /** The reply to an ask from the receiving node. */
     record Reply(long correlationId, EncodedReply answer) implements StreamItem {
         @Override
         public int payloadBytes() {
@@ -26,9 +29,9 @@ public sealed interface StreamItem {
         }
     }
 
-    /** A request that the node it goes to had told, and that cannot be carried out yet, for the reason {@code reason}. */
+    /** A tell that is returned to its sender because it cannot be executed yet. */
     record ReturnedTell(RequestDelivery delivery, String reason) implements StreamItem {
-        /** With a request of the largest size it still fits a frame. */
+        /** Short enough that the item still fits in a frame with a request of the maximum size. */
         private static final int MAX_REASON_LENGTH = 500;
 
         public ReturnedTell {
@@ -41,7 +44,7 @@ public sealed interface StreamItem {
         }
     }
 
-    /** All requests for a shard, in an ownership epoch, are in front of this one. */
+    /** Follows the last request that is sent to a shard in an ownership epoch. */
     record FlushMarker(String entityType, int shard, long epoch, long round) implements StreamItem {
         @Override
         public int payloadBytes() {

@@ -19,17 +19,16 @@ import dev.muster.sharding.request.WireFields;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of a batch as bytes: one after the other, each with its length in front, so that a reader can pass over kinds
- * and fields that are newer than itself.
+ * Encodes and decodes the messages of a batch. Each message is prefixed with its length, so that a reader can skip
+ * kinds and fields that a newer release has added.
  */
 public final class StreamItemCodec {
     /** The version of the frame that holds the messages of a batch. */
     static final int VERSION = 1;
 
-    /** A frame without messages. */
+    /** A frame that contains no messages. */
     static final Cbor NO_ITEMS = new Cbor(new FrameWriter(VERSION).toBytes());
 
-    /** How many bytes the length of a message takes at most. */
     private static final int MAX_LENGTH_PREFIX_BYTES = 5;
 
     private static final int REQUEST = 1;
@@ -37,29 +36,26 @@ public final class StreamItemCodec {
     private static final int FLUSH_MARKER = 3;
     private static final int RETURNED_TELL = 4;
     private static final int CHUNK = 5;
-    /** A request with a key. */
     private static final int IDEMPOTENT_REQUEST = 6;
-    /** A message that an entity has stored. */
     private static final int OUTBOX_MESSAGE = 7;
-    /** Whether one will be sent again. */
     private static final int SETTLEMENT_QUERY = 8;
 
     private static final int MAX_KIND = 127;
 
-    /** How many bytes a message that comes in pieces may have: the largest value, with room for its names. */
+    /** The maximum size of a chunked message: the largest value plus room for the names and headers. */
     private static final int MAX_MESSAGE_BYTES = WireCodec.MAX_VALUE_BYTES + (64 << 10);
 
-    /** A number that no ask has. */
+    /** The correlation id of a tell. No ask has this id. */
     static final long NO_CORRELATION_ID = 0;
 
     private StreamItemCodec() {}
 
-    /** Takes what was read; a request still needs someone to answer to. */
+    /** Receives the decoded messages. A decoded request has no reply target yet. */
     public interface Handler {
         /**
          * Receives a request.
          *
-         * @param correlationId the number that the reply must have, or 0 for a tell
+         * @param correlationId the id that the reply must carry, or 0 for a tell
          * @param timeoutMillis how much longer the caller waits, or -1 if the sender did not include that
          */
         void onRequest(int shard, long epoch, RequestDelivery delivery, long correlationId, long timeoutMillis);
@@ -68,23 +64,25 @@ public final class StreamItemCodec {
 
         void onFlushMarker(StreamItem.FlushMarker flushMarker);
 
-        /** A request that this node had told. */
         void onTellReturned(StreamItem.ReturnedTell returnedTell);
 
-        /** A part of a message, which {@link #readReassembled} hands on once all are there. */
+        /**
+         * Receives a chunk of a large message. Once all chunks have arrived, {@link #readReassembled} decodes the
+         * message.
+         */
         void onChunk(MessageChunk chunk);
 
-        /** A kind that this node does not know. */
+        /** Called for a message kind that this release does not support. */
         void onUnknownKind();
     }
 
     /**
-     * One message as bytes, without its length.
+     * Encodes one message, without its length prefix.
      *
-     * @throws UnserializableMessage when it is a request that cannot be encoded
+     * @throws UnserializableMessage if the item is a request that cannot be encoded
      */
     static Cbor write(StreamItem item, ProtocolRegistry protocols) {
-        FrameWriter out = new FrameWriter(kindOf(item)); // the kind is where a frame has its version
+        FrameWriter out = new FrameWriter(kindOf(item)); // The kind takes the place of the frame version.
         if (item instanceof StreamItem.Request request) {
             RequestDelivery delivery = request.delivery();
             out.writeVarint(request.shard())
@@ -124,7 +122,7 @@ public final class StreamItemCodec {
         }
     }
 
-    /** The last field, and only of a request that is in a trace: releases that do not know it pass over it. */
+    /** Writes the trace context as a trailing field, if there is one. Releases that do not support it skip it. */
     private static void writeTrace(RequestDelivery delivery, FrameWriter out) {
         if (!delivery.trace().isEmpty()) {
             out.writeString(delivery.trace());
@@ -154,7 +152,7 @@ public final class StreamItemCodec {
         };
     }
 
-    /** A part of what {@link #write} has made, as bytes, without its length. */
+    /** Encodes a chunk of an encoded message, without its length prefix. */
     static Cbor write(MessageChunk chunk) {
         return new Cbor(new FrameWriter(CHUNK)
                 .writeVarint(chunk.offset())
@@ -163,16 +161,16 @@ public final class StreamItemCodec {
                 .toBytes());
     }
 
-    /** How many bytes a message takes in a batch, or a few less. */
+    /** Returns an upper bound of the bytes that a message occupies in a batch, including its length prefix. */
     static int maxSizeInBatch(Cbor frame) {
         return MAX_LENGTH_PREFIX_BYTES + frame.size();
     }
 
     /**
-     * Hands on the messages of a batch.
+     * Decodes the messages of a batch and passes them to the handler.
      *
-     * @return how many there were
-     * @throws MalformedFrameException when the rest cannot be read; what was in front has been handed on
+     * @return the number of messages
+     * @throws MalformedFrameException if a message is malformed; the preceding ones have already been handled
      */
     public static int read(Cbor items, Handler handler) {
         FrameReader in = new FrameReader(items.bytes(), VERSION);
@@ -193,9 +191,9 @@ public final class StreamItemCodec {
     }
 
     /**
-     * Hands on a message that came in pieces.
+     * Decodes a message that was reassembled from chunks and passes it to the handler.
      *
-     * @throws MalformedFrameException when it cannot be read
+     * @throws MalformedFrameException if the message is malformed
      */
     static void readReassembled(Cbor message, Handler handler) {
         FrameReader in = new FrameReader(message.bytes(), MAX_KIND);

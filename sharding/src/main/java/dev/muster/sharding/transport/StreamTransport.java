@@ -24,12 +24,18 @@ import org.apache.pekko.remote.AddressUidExtension;
 import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
-/** All streams of one node, outbound and inbound. Thread safe. */
+/** Owns all outbound and inbound message streams of one node. Thread safe. */
 public final class StreamTransport implements Extension {
-    /** How many nodes there are streams to; what is for further ones is dropped. Also how many removed ones are remembered. */
+    /**
+     * The maximum number of nodes with open streams; messages to further nodes are dropped. It also bounds how many
+     * removed nodes are remembered.
+     */
     static final int MAX_NODES = 1000;
 
-    /** Where streams are worked off, and what nodes tell each other about shards: applications block the threads of their own dispatcher. */
+    /**
+     * The dispatcher for streams and shard control messages. The default dispatcher is avoided because applications may
+     * block its threads.
+     */
     public static final String DISPATCHER = "pekko.actor.internal-dispatcher";
 
     private static final PerSystemExtensionId<StreamTransport> ID = new PerSystemExtensionId<>(StreamTransport::new);
@@ -44,7 +50,9 @@ public final class StreamTransport implements Extension {
     private final ActorRef creditActor;
     private final AtomicLong lastSession = new AtomicLong();
     private final Map<NodeId, OutboundStreams> streams = new ConcurrentHashMap<>();
-    /** Replaced, never changed, under the lock of this object, as are the streams. */
+    /**
+     * A copy-on-write set. It is replaced under this object's lock, which also guards changes to the map of streams.
+     */
     private volatile Set<NodeId> removedNodes = Set.of();
 
     private volatile @Nullable TransportHandler handler;
@@ -65,12 +73,12 @@ public final class StreamTransport implements Extension {
         system.scheduler().scheduleWithFixedDelay(TICK_INTERVAL, TICK_INTERVAL, this::tick, executor);
     }
 
-    /** That of an actor system, which must have a remote address. */
+    /** Returns the transport of an actor system, which must have a remote address. */
     public static StreamTransport of(ClassicActorSystemProvider system) {
         return ID.get(system);
     }
 
-    /** Starts receiving; once, and before anything is sent. */
+    /** Starts the inbound streams. Must be called once, before anything is sent. */
     public void start(TransportHandler transportHandler) {
         handler = transportHandler;
         inboundStreams = IntStream.range(0, OutboundStreams.PER_NODE)
@@ -79,18 +87,17 @@ public final class StreamTransport implements Extension {
                 .toList();
     }
 
-    /** This node. */
     public NodeId self() {
         return self;
     }
 
-    /** The streams to another node, which drop everything when the node was removed. */
+    /** Returns the streams to another node. If the node was removed, they are closed and drop everything. */
     public OutboundStreams streamsTo(NodeId node) {
         OutboundStreams nodeStreams = streams.get(node);
         return nodeStreams == null ? openStreams(node) : nodeStreams;
     }
 
-    /** A node was removed: what waits for it is dropped, and who asked it learns that nothing will come. */
+    /** Closes the streams to a removed node. Queued messages are dropped, and the asks sent to it fail. */
     public void onNodeRemoved(NodeId node) {
         OutboundStreams nodeStreams;
         synchronized (this) {
@@ -108,7 +115,6 @@ public final class StreamTransport implements Extension {
         inboundStreams.forEach(stream -> stream.tell(new InboundStreamActor.NodeRemoved(node), ActorRef.noSender()));
     }
 
-    /** Whether a node was removed. */
     boolean isRemoved(NodeId node) {
         return removedNodes.contains(node);
     }
@@ -145,7 +151,6 @@ public final class StreamTransport implements Extension {
         return counters;
     }
 
-    /** Who takes what comes from other nodes. */
     TransportHandler handler() {
         TransportHandler started = handler;
         if (started == null) {

@@ -5,32 +5,41 @@ import dev.muster.sharding.request.DeliveryKey;
 import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.RequestDelivery;
 
-/** Takes what other nodes send through streams. Called by the receiving end of the stream, one message at a time; must not block. */
+/**
+ * Connects the transport to the routing layer: it handles the messages from other nodes and reports which features
+ * those nodes support. Each inbound stream calls it with one message at a time. It must not block.
+ */
 public interface TransportHandler {
-    /** A request, encoded, of an entity type that this node knows. */
+    /** Handles an encoded request for an entity type that is registered on this node. */
     void onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery);
 
-    /** A node has sent everything it will send to a shard in an ownership epoch, as far as this stream goes. */
+    /** Handles a flush marker: the node sends nothing more to the shard on this stream in that ownership epoch. */
     void onFlushMarker(NodeId from, int stream, StreamItem.FlushMarker marker);
 
-    /** A request that this node had told, encoded, cannot be carried out yet, for the reason {@code reason}. Called where answers are given. */
+    /** Handles a tell from this node that the receiver cannot execute yet. Called on the reply executor. */
     void onTellReturned(RequestDelivery delivery, String reason);
 
-    /** The answer to an ask of this node. Called where answers are given, one after the other. */
+    /**
+     * Handles the reply to an ask from this node. Called on the reply executor, sequentially for the replies of one
+     * batch.
+     */
     void onReply(long correlationId, EncodedReply answer);
 
     /**
-     * How many bytes a message to a node may have, as its member says. 0 when it says nothing: then it is of a former release, and takes only what fits
-     * a frame; or it is no member yet, as far as this node knows. Called from any thread.
+     * Returns the message size limit that a node advertises. Returns 0 if the node is not yet a member in this node's
+     * view, or runs an earlier release that accepts only single-frame messages. Called from any thread.
      */
     int maxMessageBytesOf(NodeId node);
 
-    /** Whether a node knows requests that have such a key. Called from any thread. */
+    /** Returns whether a node supports requests with this kind of key. Called from any thread. */
     boolean supportsKey(NodeId node, DeliveryKey key);
 
-    /** Whether a node knows the answer "not yet". One of the first release does not. Called from any thread. */
+    /**
+     * Returns whether a node understands the {@code NOT_YET} reply status, which the first release does not. Called
+     * from any thread.
+     */
     boolean supportsNotYetStatus(NodeId node);
 
-    /** A node was removed: nobody there will answer what it was sent. */
+    /** Called when a node has been removed, so that the asks sent to it can be failed. */
     void onNodeRemoved(NodeId node);
 }

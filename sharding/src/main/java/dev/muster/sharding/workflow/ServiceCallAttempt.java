@@ -18,9 +18,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to call an outside service. It occupies one of the entity's pipes, which keeps the entity in memory, until
- * the service answers or the workflow abandons the attempt. If an abandoned attempt still succeeds or is refused, its
- * result counts as long as the step has no other. Thread safe.
+ * One attempt of a workflow step to call an external service. The attempt occupies one of the entity's pipes, which
+ * keeps the entity in memory, until the service responds or the workflow abandons the attempt.
+ *
+ * <p>If an abandoned attempt later succeeds or is rejected, its result is still used, provided that the step has no
+ * other result yet. Thread safe.
  */
 public final class ServiceCallAttempt {
     private final WorkflowHost<?, ?> host;
@@ -29,7 +31,7 @@ public final class ServiceCallAttempt {
     private final Supplier<StepResults> results;
     private final Runnable onLateResult;
 
-    /** A pipe must deliver exactly one request, so this is null once it has. */
+    /** A pipe must deliver exactly one request, so this is set to null when that request is delivered. */
     private final AtomicReference<@Nullable PipeSink> pipe;
 
     private volatile Runnable interrupt = () -> {};
@@ -55,7 +57,7 @@ public final class ServiceCallAttempt {
                             service.apply(idempotencyKey),
                             () -> "the call of [" + progress.step() + "] must return a CompletionStage, returned null")
                     .whenComplete(this::onCallCompleted);
-        } catch (Throwable thrown) { // see WorkflowCode
+        } catch (Throwable thrown) { // Catch errors too, so that user code can never make the workflow's entity fail.
             onCallCompleted(null, thrown);
         }
     }
@@ -65,7 +67,8 @@ public final class ServiceCallAttempt {
         interrupt = PipeCalls.startBlocking(
                 sink,
                 () -> {
-                    // While the call waited for a thread, another instance may have moved on and compensated the step.
+                    // While this call was waiting for a thread, another instance of the workflow may have moved on and
+                    // compensated the step.
                     if (sink.isInstanceStopped()) {
                         throw new CancellationException(
                                 "the workflow stopped while its blocking call was still waiting for a thread");
@@ -75,10 +78,14 @@ public final class ServiceCallAttempt {
                 this::onCallCompleted);
     }
 
-    /** Releases the pipe with a request that has no effect, and interrupts a blocking call. */
+    /**
+     * Stops waiting for the service: releases the pipe by delivering a request that has no effect, and interrupts a
+     * blocking call.
+     */
     void abandon() {
         if (pipe.get() != null) {
-            results.get().expectLateResult(idempotencyKey); // first, as the service may answer at any moment
+            // Register before releasing the pipe, because the service may respond at any moment.
+            results.get().expectLateResult(idempotencyKey);
         }
         Consumer<Supplier<Object>> openPipe = pipe.getAndSet(null);
         if (openPipe != null) {

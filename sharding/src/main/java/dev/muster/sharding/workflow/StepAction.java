@@ -7,9 +7,9 @@ import dev.muster.sharding.saga.AwaitedInput;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** The action that a step function returned. Users see it as a {@link WorkflowAction}. */
+/** The action that a step function or compensation function returned. Users see it as a {@link WorkflowAction}. */
 public sealed interface StepAction {
-    /** Returns what the workflow waits for once it has started this action. */
+    /** Returns the kind of input that the workflow waits for once it has started this action. */
     default AwaitedInput awaitedInput() {
         if (this instanceof Ask) {
             return AwaitedInput.ANSWER;
@@ -31,6 +31,6 @@ public sealed interface StepAction {
 
     record Refuse(String reason) implements StepAction {}
 
-    /** The step function threw an exception. */
+    /** The step function threw or returned null. */
     record StepFunctionFailed(String reason) implements StepAction {}
 }

@@ -7,10 +7,13 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The functions and options of one step. The workflow's constructor sets them through {@link WorkflowStep}, which validates them. */
+/**
+ * The functions and options of one workflow step. The workflow's constructor sets them through {@link WorkflowStep},
+ * which validates them.
+ */
 public final class StepDefinition<P, R> {
     private final String name;
-    /** The request that a {@code waitFor} step waits for; null for other steps. */
+    /** The request type that a {@code waitFor} step waits for; null for other steps. */
     private final @Nullable Class<?> signalType;
 
     private final Function<P, StepAction> stepFunction;
@@ -73,7 +76,8 @@ public final class StepDefinition<P, R> {
         return compensation == null ? new StepAction.Nothing() : compensation.apply(plan);
     }
 
-    @SuppressWarnings({"unchecked", "NullAway"}) // the value is what the action declares: R, null only for Void
+    // The result has the type R that the step's action declares, and is null only for Void.
+    @SuppressWarnings({"unchecked", "NullAway"})
     P runKeepFunction(P plan, @Nullable Object result) {
         if (keepFunction == null) {
             return plan;

@@ -14,28 +14,34 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The boundary around the functions of a workflow's steps. Whatever they throw or return comes back as a value that the
- * workflow can store, so the entity never fails and keeps answering its operator.
+ * Invokes the user's step, compensation and {@code keep} functions, and converts anything that they throw into a value
+ * that the workflow can store. The workflow's entity therefore never fails, and keeps responding to operator requests.
  *
- * <p>This includes errors of the virtual machine. A workflow is woken by a stored reminder, so a step that allocates too
- * much would otherwise take down one node after another.
+ * <p>This includes {@code VirtualMachineError}. A stored reminder reactivates a workflow wherever it moves, so a step
+ * that runs out of memory would otherwise take down one node after another.
  */
 record StepInvoker(EntityName workflow, TypeProtocol protocol) {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
 
-    /** Leaves room for the progress to grow by step names and reasons, so that a failure can always be stored. */
+    /**
+     * The size limit of a workflow's state. It leaves 64 KiB for step names and failure reasons, so that a failure can
+     * always be stored.
+     */
     private static final int MAX_STATE_BYTES = WireCodec.MAX_VALUE_BYTES - (64 << 10);
 
     /**
-     * The outcome of {@code keep}.
+     * The outcome of running a step's {@code keep} function.
      *
      * @param plan the new plan, or the unchanged one after a failure
-     * @param failure the reason if it failed
-     * @param isUnstorable whether the function worked, but returned a plan that cannot be stored
+     * @param failure the reason for the failure, or null after a success
+     * @param isUnstorable whether the function returned normally, but with a plan that cannot be stored
      */
     record KeepResult<P>(P plan, @Nullable String failure, boolean isUnstorable) {}
 
-    /** Runs the step's function, or its compensation while the workflow is being undone. */
+    /**
+     * Runs the step function or, in the phase {@code UNDOING}, the compensation function. A failure is logged and
+     * returned as an action.
+     */
     <P> StepAction runStepOrCompensation(StepDefinition<P, ?> step, SagaPhase phase, P plan) {
         try {
             return phase == SagaPhase.UNDOING ? step.runCompensationFunction(plan) : step.runStepFunction(plan);
@@ -45,7 +51,10 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
         }
     }
 
-    /** Puts a result into the plan, and checks that the new plan can be stored with {@code state}. */
+    /**
+     * Runs the step's {@code keep} function, if it has one, and checks that the new plan can be stored as part of
+     * {@code state}.
+     */
     <P> KeepResult<P> applyResultToPlan(
             StepDefinition<P, ?> step, WorkflowState<P> state, P plan, @Nullable Object result) {
         if (!step.hasKeepFunction()) {
@@ -61,16 +70,17 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
         try {
             requireStorable(state.withPlanAndProgress(newPlan, state.progress()));
             return new KeepResult<>(newPlan, null, false);
-        } catch (Throwable thrown) { // the plan's constructor, accessors and equals are user code too
+        } catch (Throwable thrown) { // The plan's constructor, accessors and equals method are user code too.
             return new KeepResult<>(
                     plan, "the result of [" + step.name() + "] cannot be stored: " + describeFailure(thrown), true);
         }
     }
 
     /**
-     * Checks that a state can be written and read back; one that cannot be read would fail every recovery.
+     * Checks that a state can be encoded and decoded again. A stored state that cannot be decoded would make every
+     * recovery fail.
      *
-     * @throws UnserializableMessage if it cannot
+     * @throws UnserializableMessage if the state cannot be encoded or decoded, or is too large
      */
     void requireStorable(WorkflowState<?> state) {
         EncodedValue encoded = protocol.encodeState(state);
@@ -81,7 +91,7 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
         protocol.decodeState(encoded);
     }
 
-    /** Returns a non-empty description, even of an exception whose own methods fail. */
+    /** Returns a non-empty description of a failure, even if the exception's own {@code toString} throws. */
     static String describeFailure(Throwable thrown) {
         try {
             String text = thrown.toString();
@@ -94,7 +104,7 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
     private void logFailure(String functionName, StepDefinition<?, ?> step, Throwable thrown) {
         try {
             LOG.warn("{} of step [{}] failed in workflow {}", functionName, step.name(), workflow, thrown);
-        } catch (Throwable secondaryFailure) { // the logger calls the exception's methods
+        } catch (Throwable secondaryFailure) { // The logger calls the exception's methods, which may throw.
             LOG.warn(
                     "{} of step [{}] failed in workflow {}: [{}]",
                     functionName,

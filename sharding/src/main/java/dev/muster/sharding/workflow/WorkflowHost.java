@@ -10,8 +10,9 @@ import java.time.Instant;
 /**
  * Gives the {@link WorkflowRunner} the parts of its {@link Workflow} that are not accessible outside the API package.
  *
- * <p>The request records stay nested in {@code Workflow}, because the codec resolves their type parameters through the
- * enclosing class, and because its name is part of theirs in {@code AskTimeout} and in error messages.
+ * <p>The request records have to stay nested in {@code Workflow}. The codec resolves their type parameters through the
+ * enclosing class, and their qualified names, such as {@code Workflow.Start}, appear in {@code AskTimeout} and other
+ * error messages.
  */
 public interface WorkflowHost<W extends Workflow<W, P>, P> {
     Class<?> workflowClass();
@@ -21,19 +22,27 @@ public interface WorkflowHost<W extends Workflow<W, P>, P> {
     /** Returns the workflow's {@code now()}, which a subclass may override. */
     Instant now();
 
-    /** Begins a write of the state. The current handler must return it as its effect. */
+    /** Prepares a write of the workflow's state. The current handler must return this write as its effect. */
     Persisted<WorkflowState<P>> prepareSave(WorkflowState<P> state);
 
-    /** Begins to erase the workflow. The current handler must return this as its effect. */
+    /** Prepares the erasure of the workflow. The current handler must return this write as its effect. */
     Persisted<WorkflowState<P>> prepareErase();
 
-    /** Creates the request that is handled by {@link WorkflowRunner#onWakeup}. */
+    /**
+     * Creates the reminder request that ends a pause, a backoff or a call's time limit. {@link WorkflowRunner#onWakeup}
+     * handles it.
+     */
     Request<W, Void> createWakeupRequest(int stepTurn);
 
-    /** Creates the request that is handled by {@link WorkflowRunner#onStepDeadline}. */
+    /**
+     * Creates the reminder request that fires at a step's deadline. {@link WorkflowRunner#onStepDeadline} handles it.
+     */
     Request<W, Void> createDeadlineRequest(int stepTurn);
 
-    /** Creates the request that is handled by {@link WorkflowRunner#onCallCompleted}. */
+    /**
+     * Creates the request that reports the end of a call to an external service. {@link WorkflowRunner#onCallCompleted}
+     * handles it.
+     */
     Request<W, Void> createCallCompletedRequest(
             int stepTurn, int failuresAtCallStart, String failure, boolean isRejected);
 }

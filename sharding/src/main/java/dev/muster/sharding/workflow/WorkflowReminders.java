@@ -11,22 +11,33 @@ import dev.muster.sharding.workflow.StepAction.Pause;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** The reminders that are stored with a write which takes a workflow from one progress to the next. */
+/**
+ * Adds a workflow's reminders to the write that changes its progress from {@code previous} to {@code next}. There are
+ * three: the next wake-up, the deadline of the current step, and the erasure of the finished workflow.
+ */
 record WorkflowReminders(WorkflowHost<?, ?> host, Persisted<?> write, SagaProgress previous, SagaProgress next) {
-    /** An attempt that takes longer counts as failed. Its answer still counts when it comes. */
+    /** An attempt that takes longer than this counts as failed. If its result arrives later, it is still used. */
     private static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
 
-    /** A workflow that waits for a signal wakes up this rarely, to notice that a release has changed its step. */
+    /**
+     * The minimum interval at which a workflow that waits for a signal wakes up, to detect that a new release has
+     * changed its step.
+     */
     private static final long MIN_SIGNAL_RECHECK_MILLIS = Duration.ofDays(1).toMillis();
 
-    /** A stuck workflow that waits for an entity renews its entry in the list of stuck workflows this often. */
+    /**
+     * The minimum interval at which a stuck workflow that waits for an entity's reply renews its entry in the
+     * stuck-workflow registry.
+     */
     private static final long MIN_STUCK_RENEWAL_MILLIS = 60_000;
 
     private static final String WAKEUP_REMINDER = "workflow: next";
     private static final String DEADLINE_REMINDER = "workflow: deadline";
     private static final String ERASURE_REMINDER = "workflow: end";
 
-    /** Schedules the next wake-up. */
+    /**
+     * Sets the wake-up reminder that the new progress needs, or cancels it if the workflow no longer waits for a timer.
+     */
     void scheduleWakeup(StepAction action, long nowMillis, long backoffMillis) {
         Request<?, ?> wakeup = host.createWakeupRequest(next.turn());
         if (next.awaited() == AwaitedInput.TIME && action instanceof Pause pause) {
@@ -46,7 +57,10 @@ record WorkflowReminders(WorkflowHost<?, ?> host, Persisted<?> write, SagaProgre
         }
     }
 
-    /** Looks after deadlines: that of the step before, that of the next, and that of the status. Each is null if there is none. */
+    /**
+     * After a change of step, replaces the previous step's deadline with that of the next step. If the workflow has
+     * finished, this also schedules its erasure. Each duration is null if it is not configured.
+     */
     void updateDeadlines(
             @Nullable Duration previousStepTimeout, @Nullable Duration nextStepTimeout, @Nullable Duration retention) {
         if (next.turn() == previous.turn()) {

@@ -48,21 +48,28 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Runs the steps of a {@link Workflow}. Each input goes to the {@link Saga}, and the new progress is stored in one write
- * with the message or reminder that it needs. A call starts after that write has committed.
+ * Implements the request handlers of a {@link Workflow}. Each handler passes its input to the {@link Saga} state
+ * machine, runs step functions until the workflow has to wait, and stores the new progress in one write together with
+ * the outbox message or reminders that it needs. A call to an external service starts only after that write has
+ * committed.
  *
- * <p>No handler fails because of user code: {@link StepInvoker} turns its failures into progress that can be stored.
- * When a step has succeeded but its result cannot be kept, the result stays where it is and is offered again after each
- * pause. A signal stays in {@link WorkflowSignals}, a reply with the entity that gave it, and the value of a call in the
- * node's {@link StepResults}.
+ * <p>User code never makes a handler fail: {@link StepInvoker} converts its failures into progress that can be stored.
+ * If a step has succeeded but its result cannot be stored in the plan, the result is retained and passed to
+ * {@code keep} again after each backoff. A signal is retained in {@link WorkflowSignals}, a reply by the entity that
+ * sent it, and the result of a call in the node's {@link StepResults}.
  *
- * <p>The workflow sends itself {@link Workflow#retry} when there is something to look at. Unlike {@code Due}, that request is
- * harmless if it arrives late or twice. Not thread safe: the workflow owns it.
+ * <p>To process a result or a changed step outside the current handler, the workflow sends itself
+ * {@link Workflow#retry}. Unlike the {@code Due} reminder, that request is harmless if it arrives late or twice.
+ *
+ * <p>Not thread safe; confined to the workflow's entity.
  */
 public final class WorkflowRunner<W extends Workflow<W, P>, P> implements TaggedReplyHandler {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
 
-    /** How long a workflow whose step is missing stays listed after it was last active. */
+    /**
+     * How long after its last activity a workflow whose step is missing from this release stays in the stuck-workflow
+     * registry.
+     */
     private static final Duration MISSING_STEP_ENTRY_TTL = Duration.ofHours(2);
 
     private final EntityBehavior behavior;
@@ -79,7 +86,7 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         this.host = host;
     }
 
-    /** Appends a step, and returns false if its name is already taken. */
+    /** Appends a step. Returns false if a step with the same name already exists. */
     public boolean addStep(StepDefinition<P, ?> step) {
         return steps.putIfAbsent(step.name(), step) == null;
     }
@@ -106,7 +113,10 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         signals = new WorkflowSignals(protocol, reminders);
     }
 
-    /** Continues after activation with whatever no reminder or stored message will trigger soon. */
+    /**
+     * Resumes the workflow after activation. This covers what no reminder or outbox message would trigger soon: it
+     * repeats an interrupted call, re-evaluates a wait for a signal, and renews the entry of a stuck workflow.
+     */
     public void resume() {
         SagaProgress progress = storedState().progress();
         StepDefinition<P, ?> step = steps.get(progress.step());
@@ -130,7 +140,10 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         }
     }
 
-    /** Returns whether the workflow is stored as waiting for a signal, and that no longer matches the code. */
+    /**
+     * Returns whether the workflow is stored as waiting for a signal, but the wait has to be re-evaluated. That is the
+     * case if a release has removed, changed or restored the step, or if the signal is already stored.
+     */
     private boolean isSignalWaitObsolete(SagaProgress progress) {
         if (progress.awaited() != AwaitedInput.VALUE) {
             return false;
@@ -164,8 +177,9 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
     private boolean isSamePlan(P stored, P plan) {
         try {
             return stored.equals(plan)
+                    // Compare the encodings too, because a record's equals method compares arrays by identity.
                     || encodeOwnRequest(Workflow.<W, P>start(stored))
-                            .equals(encodeOwnRequest(Workflow.<W, P>start(plan))); // for arrays
+                            .equals(encodeOwnRequest(Workflow.<W, P>start(plan)));
         } catch (UnserializableMessage unstorable) {
             return false;
         }
@@ -204,7 +218,7 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         }
         try {
             encodeOwnRequest(signal);
-        } catch (UnserializableMessage unstorable) { // a sender on this node has not had to encode it
+        } catch (UnserializableMessage unstorable) { // A sender on this node has not encoded the signal.
             return new Effect.Reject<>(
                     workflowName() + " cannot store the signal for [" + stepName + "]: " + unstorable.getMessage());
         }
@@ -228,7 +242,8 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
             return advanceSaga(storedState(), plan(), Saga::retryNow).thenReply(this::statusOf);
         }
         return progress.awaited() == AwaitedInput.ANSWER && progress.hasUnstoredResult()
-                ? new Effect.Reply<>(status()) // the reply is about to be delivered again
+                // No action is needed, because the entity's reply will be delivered again shortly.
+                ? new Effect.Reply<>(status())
                 : new Effect.Reject<>(workflowName() + " has nothing to retry: " + status());
     }
 
@@ -271,8 +286,9 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
     }
 
     /**
-     * A stored signal for the current step has been acknowledged, so the step is compensated even if {@code keep} fails.
-     * A step without a compensation does not count as done, because that could complete the workflow.
+     * Returns whether the current step has a stored signal that {@code keep} has failed on, and has a compensation. The
+     * signal's sender has been acknowledged, so an abort must compensate the step. A step without a compensation is not
+     * treated as completed, because that could complete the workflow.
      */
     private boolean hasSignalToCompensate() {
         SagaProgress progress = storedState().progress();
@@ -321,7 +337,7 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         boolean needsSignalNow = progress.phase() == SagaPhase.RUNNING
                 && progress.awaited() == AwaitedInput.TIME
                 && step != null
-                && step.signalType() != null; // a release has replaced the pause
+                && step.signalType() != null; // A new release has replaced the pause with a wait for a signal.
         return advanceIfStarted(needsSignalNow ? Saga::retryNow : saga -> saga.onWakeup(stepTurn, nowMillis()));
     }
 
@@ -334,11 +350,14 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
             return processStepResult(result).thenDone();
         }
         return isRejected || failure.isEmpty()
-                ? new Effect.Done() // of an earlier run with the same id
+                ? new Effect.Done() // With no pending result, this outcome belongs to an earlier run with the same id.
                 : advanceIfStarted(saga -> saga.onCallFailed(stepTurn, failuresAtCallStart, failure));
     }
 
-    /** Returns the outcome of the current step if it has arrived on this node and is not stored yet. */
+    /**
+     * Returns the result of the current step if it has arrived on this node but has not been stored yet, and otherwise
+     * null.
+     */
     private @Nullable Result findPendingResult() {
         return steps.containsKey(storedState().progress().step())
                 ? stepResults().get(idempotencyKey(storedState()))
@@ -373,7 +392,7 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         return advanceSaga(storedState(), plan(), saga -> saga.onResultNotStored(failure, !keepResult.isUnstorable()));
     }
 
-    /** Puts a result of the current step into the plan. The results of compensations are ignored. */
+    /** Runs the current step's {@code keep} function on a result. The results of compensations are ignored. */
     private KeepResult<P> applyResultToPlan(@Nullable Object result) {
         SagaProgress progress = storedState().progress();
         return progress.phase() == SagaPhase.RUNNING
@@ -383,7 +402,10 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
                 : new KeepResult<>(plan(), null, false);
     }
 
-    /** The tag of a stored message is the turn that sent it. */
+    /**
+     * Postpones a reply if its step does not exist in this release. The tag of an outbox message is the turn of the
+     * step that sent it.
+     */
     @Override
     public void requireKnownTag(String tag) {
         SagaProgress progress = storedState().progress();
@@ -394,8 +416,9 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
     }
 
     /**
-     * A reply that cannot be kept leaves the message unanswered, so the receiver retains the reply. A write here would
-     * settle the message, so the failure is stored by a separate request.
+     * Handles an entity's reply to a step. If the reply cannot be stored in the plan, the outbox message is left
+     * unanswered so that the receiver retains the reply. Any write in this handler would mark the message as answered,
+     * so a separate request stores the failure.
      */
     @Override
     public Supplier<Effect<?>> handlerForReply(String tag, @Nullable Object reply) {
@@ -442,7 +465,10 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
                 : advanceSaga(storedState(), plan(), input).thenDone();
     }
 
-    /** Gives the machine its input, runs the functions of steps until there is something to wait for, and stores all that. */
+    /**
+     * Applies an input to the saga, runs step functions until the workflow has to wait or has finished, and prepares
+     * the write of the new state.
+     */
     private Persisted<WorkflowState<P>> advanceSaga(WorkflowState<P> state, P plan, Consumer<Saga> input) {
         Saga saga = new Saga(stepPolicies(), state.progress());
         input.accept(saga);
@@ -477,7 +503,7 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         Object signal;
         try {
             signal = Objects.requireNonNull(step.signalType()).cast(signals().readSignal(step.name()));
-        } catch (Throwable unreadable) { // decoding runs the signal's constructor
+        } catch (Throwable unreadable) { // Decoding runs the signal's constructor, which is user code.
             String reason = "this release cannot read the signal that was stored for [" + step.name() + "]: ";
             return new KeepResult<>(plan, reason + StepInvoker.describeFailure(unreadable), false);
         }
@@ -537,7 +563,10 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         runAfterCommit(() -> stuckWorkflows.add(workflowName(), status, host.now(), ttl));
     }
 
-    /** Outlasts the next attempt, which renews the entry. */
+    /**
+     * Returns how long an entry in the stuck-workflow registry stays valid. It must outlast the next attempt, which
+     * renews the entry.
+     */
     private static Duration stuckEntryTtl(long backoffMillis) {
         return Duration.ofMillis(backoffMillis).multipliedBy(2).plusMinutes(2);
     }
@@ -552,7 +581,10 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         return step == null ? null : step.timeout();
     }
 
-    /** Starts a call after the write that leads to it has committed. */
+    /**
+     * Starts a call to an external service once the current handler's write has committed, and abandons any earlier
+     * attempt.
+     */
     private void startCallAfterCommit(Call call, WorkflowState<P> state) {
         behavior.sideEffects().addOutput(new BehaviorOutput.Pipe(pipe -> {
             abandonCurrentAttempt();
@@ -570,11 +602,11 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         }
     }
 
-    /** Sends {@link Workflow#retry} to the workflow, which may have been passivated. Thread safe. */
+    /** Sends {@link Workflow#retry} to this workflow, which reactivates it if it has been passivated. Thread safe. */
     private void sendRetryToSelf() {
         try {
             host.self().tell(Workflow.<W, P>retry());
-        } catch (EntityException unsent) { // the next reminder or redelivery has the same effect
+        } catch (EntityException unsent) { // The next reminder or redelivery has the same effect.
             LOG.debug("Failed to send a retry request to workflow {}: [{}]", workflowName(), unsent.toString());
         }
     }
@@ -621,7 +653,7 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         return new WorkflowStatus(phase, progress.step(), Instant.ofEpochMilli(progress.sinceMillis()), reason);
     }
 
-    /** Whether it is at a step that this release does not have. */
+    /** Returns whether the workflow is at a step that this release does not declare. */
     private boolean isStepMissing(SagaProgress progress) {
         return !progress.step().isEmpty() && !steps.containsKey(progress.step());
     }
@@ -634,7 +666,7 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         return host.now().toEpochMilli();
     }
 
-    @SuppressWarnings("unchecked") // what is stored for a workflow is only made here
+    @SuppressWarnings("unchecked") // Only this class creates the state of a workflow, so it always has this type.
     private WorkflowState<P> storedState() {
         return (WorkflowState<P>) behavior.state();
     }

@@ -15,13 +15,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The signals that a workflow has acknowledged but not yet passed to {@code keep}, because they arrived before their
- * step or because {@code keep} failed.
+ * Stores the signals that a workflow has acknowledged but not yet passed to {@code keep}, either because they arrived
+ * before their step or because {@code keep} failed.
  *
- * <p>Each is stored as a reminder whose request is the signal, so release checks and inspection treat it like any other
- * stored request. The workflow reads it when it reaches the step. The reminder also fires from time to time, and is then
- * simply set again. That only matters on a node with an older version of Muster, which does not look for these reminders
- * and receives the signal this way.
+ * <p>Each signal is stored as a reminder whose request is the signal, so that release checks and inspection treat it
+ * like any other stored request. The workflow reads the signal when it reaches the step. The reminder also fires
+ * periodically and is then set again. That matters only on a node with an older version of Muster, which does not read
+ * these reminders directly and receives the signal this way.
  */
 record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {
     private static final String REMINDER_NAME_PREFIX = "workflow: signal ";
@@ -42,7 +42,10 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> remi
         return protocol.decodeRequest(findReminder(stepName).request());
     }
 
-    /** Returns whether a signal is the stored one, delivered by its reminder. */
+    /**
+     * Returns whether an incoming signal is the stored one being delivered by its reminder, rather than a second signal
+     * from a sender.
+     */
     boolean isRedelivery(String stepName, Object signal, long nowMillis) {
         try {
             return findReminder(stepName).dueMillis() <= nowMillis
@@ -57,7 +60,7 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> remi
         write.remind(reminderName(stepName), Duration.ofMillis(delayMillis), signal);
     }
 
-    /** Deletes the signals of steps that are done or will not be reached. */
+    /** Deletes the stored signals of steps that have completed or will no longer be reached. */
     void deleteObsoleteSignals(Persisted<?> write, SagaProgress progress) {
         Reminders stored = reminders.get();
         if (stored == null) {

@@ -1,4 +1,7 @@
-/** Runs the steps of a {@link dev.muster.sharding.Workflow}, as decided by the state machine in the {@code saga} package. */
+/**
+ * Runs the steps of a {@link dev.muster.sharding.Workflow}, as decided by the state machine in the {@code saga}
+ * package.
+ */
 @NullMarked
 package dev.muster.sharding.workflow;
 

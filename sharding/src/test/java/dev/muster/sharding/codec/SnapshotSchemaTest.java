@@ -26,7 +26,7 @@ class SnapshotSchemaTest {
             .enable(JsonReadFeature.ALLOW_UNQUOTED_FIELD_NAMES, JsonReadFeature.ALLOW_SINGLE_QUOTES)
             .build();
 
-    /** The mark stands beside snapshots: if it changes, all entities are made anew of their events. */
+    /** The fingerprint is stored with each snapshot. If it changes, all entities are rebuilt from their events. */
     @Test
     void the_fingerprint_of_a_schema_is_stable() {
         assertThat(FORM.fingerprint()).isEqualTo("2-c6c1cbce");

@@ -7,7 +7,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** {@code ./muster cassandra}: runs one server or a ring for development, until the process is stopped. */
+/**
+ * Implements {@code ./muster cassandra}, which runs one server or a ring for development until the process is stopped.
+ */
 public final class Cassandra {
     private static final String USAGE = """
             usage: muster cassandra [--port PORT] [--data FOLDER] [--servers N]
@@ -21,11 +23,14 @@ public final class Cassandra {
     private Cassandra() {}
 
     /**
-     * Starts the servers and prints {@code READY}, their addresses and their data center. With {@code --with-parent} it ends with standard input.
+     * Starts the servers and prints {@code READY}, their addresses and their data center. With {@code --with-parent},
+     * the command exits when its standard input is closed. The exit code is 1 if a server fails to start, and 2 if the
+     * arguments are invalid.
      *
-     * @param arguments see the usage
+     * @param arguments any of {@code --port PORT} (default 9042), {@code --data FOLDER} (default
+     *     {@code muster-cassandra}) and {@code --servers N} (1 to 5, default 1)
      * @throws InterruptedException if the main thread is interrupted
-     * @throws IOException if the folder cannot be used
+     * @throws IOException if the data directory cannot be used
      */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         int port = 9042;
@@ -90,14 +95,14 @@ public final class Cassandra {
         }
     }
 
-    /** Returns when whoever holds the other end has ended, however that happened. */
+    /** Blocks until the parent closes the pipe, which also happens if it is killed. */
     private static void awaitEndOfInput(InputStream input) {
         try {
             while (input.read() >= 0) {
-                // The parent says nothing; it only ends.
+                // The input is ignored; only its end matters.
             }
         } catch (IOException e) {
-            // A broken pipe says the same as its end.
+            // A broken pipe also means that the parent has exited.
         }
     }
 

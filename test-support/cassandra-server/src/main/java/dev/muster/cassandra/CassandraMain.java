@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 
-/** What runs in the process of a {@link CassandraServer}: the daemon, for as long as another process lives. */
+/** The main class of a {@link CassandraServer} process. It runs the Cassandra daemon until an owner process exits. */
 final class CassandraMain {
     /** The system property that names a file in which the server reports how many ring members it considers up. */
     static final String LIVE_SERVERS_FILE = "ring.live-servers-file";
@@ -17,10 +17,10 @@ final class CassandraMain {
     private CassandraMain() {}
 
     /**
-     * Starts the daemon as system properties and its configuration say. It is found by name, as its jars are on the class path of this
-     * process alone.
+     * Starts the daemon, which is configured by system properties and {@code cassandra.yaml}. The daemon is loaded by
+     * reflection, because its jars are on the class path of this process only.
      *
-     * @param arguments the id of the process with which this one ends
+     * @param arguments the id of the owner process
      * @throws ReflectiveOperationException if the jars are missing
      */
     public static void main(String[] arguments) throws ReflectiveOperationException, IOException, InterruptedException {
@@ -59,7 +59,7 @@ final class CassandraMain {
         }
     }
 
-    /** A process that nobody has buried yet still counts as alive, but it has no command any more. */
+    /** Also compares the command, because a zombie process still counts as alive but no longer has a command. */
     private static void awaitExit(ProcessHandle owner) {
         Optional<String> command = owner.info().command();
         try {

@@ -14,7 +14,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Stands between the driver and the server, and loses or holds back what one of them says. */
+/**
+ * A TCP proxy between the driver and a Cassandra server that can drop or delay traffic, for fault injection in tests.
+ */
 public final class CassandraProxy implements AutoCloseable {
     private final String target;
     private final int port;
@@ -24,15 +26,15 @@ public final class CassandraProxy implements AutoCloseable {
     private volatile CountDownLatch unfrozen = new CountDownLatch(0);
     private ServerSocket server;
 
-    /** What gets lost next: once, and as a whole. */
+    /** The direction in which to drop data. */
     public enum Direction {
-        /** What the client says. */
+        /** From the client to the server. */
         REQUEST,
-        /** What the server says. */
+        /** From the server to the client. */
         RESPONSE
     }
 
-    /** Listens on a free port and passes on to {@code target}. */
+    /** Listens on a free loopback port and forwards connections to {@code target}, given as {@code host:port}. */
     public CassandraProxy(String target) throws IOException {
         this.target = target;
         this.server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
@@ -40,36 +42,36 @@ public final class CassandraProxy implements AutoCloseable {
         startAccepting(server);
     }
 
-    /** Where clients reach it, as {@code host:port}. */
+    /** Returns the address for clients, as {@code host:port}. */
     public String address() {
         return "127.0.0.1:" + port;
     }
 
-    /** Loses the next thing that is said in one direction. */
+    /** Drops the next chunk of data that is read in the given direction. */
     public void dropNext(Direction direction) {
         nextDrop.set(direction);
     }
 
-    /** Holds back the next request, and what follows it, until the latch is down. */
+    /** Delays the next request, and everything after it on its connection, until the returned latch is counted down. */
     public CountDownLatch holdRequest() {
         CountDownLatch release = new CountDownLatch(1);
         heldRequest.set(release);
         return release;
     }
 
-    /** Whether the request that was to be held back has come. */
+    /** Returns whether the request that {@link #holdRequest} waits for has arrived. */
     public boolean isHolding() {
         return heldRequest.get() == null;
     }
 
-    /** Accepts connections and says nothing in any of them until the latch is down, as a server does that stands still. */
+    /** Simulates a frozen server: accepts connections but forwards nothing until the returned latch is counted down. */
     public CountDownLatch freeze() {
         CountDownLatch release = new CountDownLatch(1);
         unfrozen = release;
         return release;
     }
 
-    /** Cuts every connection and refuses new ones. */
+    /** Closes all connections and stops listening. */
     public void disconnect() throws IOException {
         server.close();
         for (Socket socket : sockets) {
@@ -78,7 +80,7 @@ public final class CassandraProxy implements AutoCloseable {
         sockets.clear();
     }
 
-    /** Accepts connections again, on the same port. */
+    /** Starts listening again on the same port. */
     public void resumeListening() throws IOException {
         server = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
         startAccepting(server);
@@ -127,7 +129,7 @@ public final class CassandraProxy implements AutoCloseable {
             try {
                 task.run();
             } catch (IOException | UncheckedIOException closed) {
-                // The end of a connection, or of the relay.
+                // The connection or the proxy was closed.
             } catch (InterruptedException interrupted) {
                 Thread.currentThread().interrupt();
             }

@@ -11,9 +11,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Several Cassandra servers on 127.0.0.1, 127.0.0.2 and so on, each in its own process with 768 MB of heap. Tests can freeze, resume,
- * kill and restart each one. The servers end with this process, even if they are frozen and this process is killed. Requires a POSIX
- * shell. Not thread safe.
+ * Several Cassandra servers on 127.0.0.1, 127.0.0.2 and so on, each in its own process with 768 MB of heap. Tests can
+ * freeze, resume, kill and restart each one. The servers end with this process, even if they are frozen and this
+ * process is killed. Requires a POSIX shell. Not thread safe.
  *
  * <pre>{@code
  * try (CassandraRing ring = CassandraRing.start(folder, Options.of(3).withPaxos(PaxosVariant.V1))) {
@@ -39,7 +39,9 @@ public final class CassandraRing implements AutoCloseable {
             // evicted from gossip.
             "-Dcassandra.gossip_quarantine_delay_ms=60000");
 
-    /** A frozen JVM cannot watch its parent, so a shell waits for the parent's pipe to close and then kills the server. */
+    /**
+     * A frozen JVM cannot watch its parent, so a shell waits for the parent's pipe to close and then kills the server.
+     */
     private static final String WATCHDOG = "trap '' HUP INT TERM; read -r line; kill -KILL \"$0\"";
 
     private final Options options;
@@ -65,7 +67,9 @@ public final class CassandraRing implements AutoCloseable {
             }
         }
 
-        /** Returns options with a free port, Paxos v2 and a commit log that is synced before each write is acknowledged. */
+        /**
+         * Returns options with a free port, Paxos v2 and a commit log that is synced before each write is acknowledged.
+         */
         public static Options of(int servers) {
             return new Options(servers, 0, PaxosVariant.V2, CommitLogSync.BATCH);
         }
@@ -97,7 +101,7 @@ public final class CassandraRing implements AutoCloseable {
     /**
      * Starts the servers and waits until each one accepts clients and considers all others up.
      *
-     * @param directory where data and logs are kept; an earlier ring of the same size in this folder is reopened
+     * @param directory where data and logs are stored; an earlier ring of the same size in this directory is reopened
      * @throws IllegalStateException if the ring does not start; the message gives the reason
      */
     public static CassandraRing start(Path directory, Options options) throws IOException, InterruptedException {
@@ -133,7 +137,7 @@ public final class CassandraRing implements AutoCloseable {
         return servers.stream().map(Server::address).toList();
     }
 
-    /** Kills all servers. Their data stays in the folder. */
+    /** Kills all servers. Their data stays on disk. */
     @Override
     public void close() {
         servers.forEach(Server::kill);
@@ -219,7 +223,8 @@ public final class CassandraRing implements AutoCloseable {
         }
 
         /**
-         * Kills the server if necessary, starts it on its old data, and waits until the running servers consider each other up.
+         * Kills the server if necessary, starts it on its old data, and waits until the running servers consider each
+         * other up.
          *
          * @throws IllegalStateException if it does not start; the message gives the reason
          */

@@ -20,21 +20,24 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One Cassandra node in a process of its own, on loopback, with one copy of everything. The process ends when this one does, however
- * that happens. Thread safe.
+ * A single Cassandra server in a child process, listening on loopback. The process exits when this JVM does, even if
+ * this JVM is killed. Thread safe.
  *
- * <p>Its jars are beside this class, in a folder that Maven fills; they are on no other class path.
+ * <p>Maven copies Cassandra's jars into a directory next to this module's classes. They are on no other class path.
  */
 public final class CassandraServer implements AutoCloseable {
-    /** The name of the data center, which every client must say. */
+    /** The name of the data center, which every client must configure. */
     public static final String DATACENTER = "datacenter1";
 
     static final String LOG_FILE = "cassandra.log";
 
-    /** The newest Java that this Cassandra supports. Later ones let nobody set a security manager. */
+    /**
+     * The newest Java version that this Cassandra supports. Later versions do not allow it to install a security
+     * manager.
+     */
     private static final int MAX_JAVA_VERSION = 17;
 
-    /** Names another Java than the one that runs this. */
+    /** The environment variable that selects a different JDK for the server. */
     private static final String JAVA_HOME_VARIABLE = "MUSTER_CASSANDRA_JAVA_HOME";
 
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
@@ -46,11 +49,11 @@ public final class CassandraServer implements AutoCloseable {
     private final Path logFile;
 
     /**
-     * How one server differs from another.
+     * Custom settings for one server process.
      *
-     * @param settings more lines for its {@code cassandra.yaml}
-     * @param flags more flags for its JVM
-     * @param owner the process with which it ends
+     * @param settings additional lines for its {@code cassandra.yaml}
+     * @param flags additional flags for its JVM
+     * @param owner the process whose exit stops the server
      */
     record LaunchOptions(String settings, List<String> flags, ProcessHandle owner) {}
 
@@ -70,23 +73,23 @@ public final class CassandraServer implements AutoCloseable {
     }
 
     /**
-     * Starts a node and waits until it can be reached.
+     * Starts a server and waits until it accepts connections.
      *
-     * @param directory where its data and its log go; what an earlier node left there is there again
-     * @param port where clients reach it; 0 takes a free one
-     * @throws IllegalStateException if it does not start; the message says why
+     * @param directory where data and the log are stored; data from an earlier server in this directory is reused
+     * @param port the port for clients; 0 chooses a free one
+     * @throws IllegalStateException if it does not start; the message gives the reason
      */
     public static CassandraServer start(Path directory, int port) throws IOException, InterruptedException {
         return start(directory, port, new LaunchOptions("", List.of(), ProcessHandle.current()));
     }
 
-    /** As {@link #start(Path, int)} on a free port, with more lines in its {@code cassandra.yaml}. */
+    /** Like {@link #start(Path, int)} on a free port, with additional lines in its {@code cassandra.yaml}. */
     public static CassandraServer startWithSettings(String settings, Path directory)
             throws IOException, InterruptedException {
         return start(directory, 0, new LaunchOptions(settings, List.of(), ProcessHandle.current()));
     }
 
-    /** As {@link #start(Path, int)} on a free port, with JVM flags that override the frugal defaults. */
+    /** Like {@link #start(Path, int)} on a free port, with JVM flags that override the low-memory defaults. */
     public static CassandraServer startWithFlags(List<String> flags, Path directory)
             throws IOException, InterruptedException {
         return start(directory, 0, new LaunchOptions("", flags, ProcessHandle.current()));
@@ -118,7 +121,7 @@ public final class CassandraServer implements AutoCloseable {
         return new CassandraServer(process, endpoint, logFile);
     }
 
-    /** Why no node can be started here, if that is so. */
+    /** Returns the reason why a server cannot be started with this Java version, or empty if it can. */
     public static Optional<String> findJavaIncompatibility() {
         int javaVersion = Runtime.version().feature();
         return System.getenv(JAVA_HOME_VARIABLE) != null || javaVersion <= MAX_JAVA_VERSION
@@ -127,22 +130,20 @@ public final class CassandraServer implements AutoCloseable {
                         + " to a JDK " + MAX_JAVA_VERSION);
     }
 
-    /** Where clients reach it, as {@code host:port}. */
+    /** Returns the address for clients, as {@code host:port}. */
     public String address() {
         return endpoint.host() + ":" + endpoint.port();
     }
 
-    /** The process, to be paused or watched. */
     ProcessHandle process() {
         return process.toHandle();
     }
 
-    /** Where it writes what it does. */
     public Path logFile() {
         return logFile;
     }
 
-    /** Ends the process as {@code kill -9} does. */
+    /** Kills the process, like {@code kill -9}, and waits for it to exit. */
     @Override
     public void close() {
         process.destroyForcibly().onExit().join();
@@ -220,7 +221,10 @@ public final class CassandraServer implements AutoCloseable {
         return classesLocation() + File.pathSeparator + jars.resolve("*");
     }
 
-    /** Where the server's jars are: beside the classes of this module, if nobody says otherwise. */
+    /**
+     * Returns the directory of the server's jars: {@code lib} next to this module's classes, unless the system property
+     * {@code muster.cassandra.jars} is set.
+     */
     static Path jarDirectory() {
         return Path.of(System.getProperty(
                 "muster.cassandra.jars", classesLocation().resolveSibling("lib").toString()));
@@ -247,7 +251,10 @@ public final class CassandraServer implements AutoCloseable {
         }
     }
 
-    /** The port, if nobody listens there: whoever does would be taken for the server. 0 finds one. */
+    /**
+     * Returns the port after checking that it is free, because another listener would be mistaken for the server. For
+     * 0, returns any free port.
+     */
     private static int requireFreePort(int port) throws IOException {
         try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();

@@ -19,8 +19,8 @@ record RingLayout(List<String> hosts, int port, int storagePort) {
     private static final int MAX_PORT_ATTEMPTS = 100;
 
     /**
-     * Chooses the layout for the ring in a folder. The number of servers and the storage port are saved there, because the servers'
-     * data depends on both.
+     * Chooses the layout for the ring in a directory. The number of servers and the storage port are saved there,
+     * because the servers' data depends on both.
      *
      * @param port the port for clients; 0 chooses a free one
      */

@@ -13,22 +13,25 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The one Cassandra of a build. The first test that needs it starts it, those of other processes and modules find it by a file, and it ends
- * with the Maven that runs them all, however that ends. Without Maven it ends with the process that asked for it.
+ * The Cassandra server that all tests of one build share. The first test that needs it starts it, and tests in other
+ * processes and modules find it through a file. It exits when the Maven process does, even if that is killed. Outside
+ * Maven, it exits with the process that started it.
  *
- * @param address where clients reach it, as {@code host:port}
- * @param process to be paused; whoever does that lets it go on
+ * @param address the address for clients, as {@code host:port}
+ * @param process the server's process; a test that pauses it must resume it
  */
 public record SharedCassandraServer(String address, ProcessHandle process) {
     private static final String MAVEN_MAIN_CLASS = "org.codehaus.plexus.classworlds.launcher.Launcher";
     private static final String ADDRESS_FILE = "address";
-    /** Tables are made faster where nobody needs them after the server has ended. */
+    /**
+     * Skips flushing the system tables, which speeds up table creation. The data is not needed after the server exits.
+     */
     private static final List<String> NON_DURABLE_FLAGS = List.of("-Dcassandra.unsafesystem=true");
 
     /**
-     * Finds the server, or starts it, which takes some ten seconds.
+     * Returns the running server, or starts it, which takes about ten seconds.
      *
-     * @throws IllegalStateException if it does not start; the message says why
+     * @throws IllegalStateException if it does not start; the message gives the reason
      */
     public static synchronized SharedCassandraServer findOrStart() throws IOException, InterruptedException {
         ProcessHandle build = findBuildProcess();
@@ -50,7 +53,7 @@ public record SharedCassandraServer(String address, ProcessHandle process) {
         }
     }
 
-    /** The Maven above this process, or this process itself. */
+    /** Returns the Maven process among this process's ancestors, or else this process. */
     private static ProcessHandle findBuildProcess() {
         return Stream.iterate(
                         Optional.of(ProcessHandle.current()),
@@ -66,7 +69,7 @@ public record SharedCassandraServer(String address, ProcessHandle process) {
         return List.of(process.info().arguments().orElse(new String[0])).contains(MAVEN_MAIN_CLASS);
     }
 
-    /** Tells a process from a later one that got the same id. */
+    /** Includes the start time, because process ids are reused. */
     private static String uniqueNameOf(ProcessHandle process) {
         long startMillis =
                 process.info().startInstant().map(Instant::toEpochMilli).orElse(0L);
@@ -87,7 +90,10 @@ public record SharedCassandraServer(String address, ProcessHandle process) {
         return findProcess(fields[1]).map(process -> new SharedCassandraServer(fields[0], process));
     }
 
-    /** Removes what servers have left that ended, and one that was paused when its build was killed. */
+    /**
+     * Deletes the directories of servers that have exited, and kills any server that was paused when its build was
+     * killed.
+     */
     private static void removeStaleServers(Path builds) throws IOException {
         try (Stream<Path> directories = Files.list(builds).filter(Files::isDirectory)) {
             for (Path directory : directories.toList()) {

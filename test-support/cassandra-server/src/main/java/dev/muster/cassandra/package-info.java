@@ -1,4 +1,7 @@
-/** A real Cassandra for tests and development: one node in a process of its own, on loopback, gone when its parent is. */
+/**
+ * Runs real Cassandra servers for tests and development. Each server has its own process, listens on loopback, and
+ * exits with its parent.
+ */
 @NullMarked
 package dev.muster.cassandra;
 

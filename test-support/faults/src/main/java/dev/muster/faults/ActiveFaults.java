@@ -12,17 +12,21 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
 /**
- * The faults that are on now, in the order in which they began, and what they make of each direction between nodes: of
- * what happens without them, first those of all links change something, then those of single directions; within each, a
- * later one overrides an earlier one in what both are about. Faults end one by one: what two of them cut is open when both
- * have ended. Not thread safe: whoever runs the faults owns it.
+ * Tracks the faults that are currently active and computes the resulting {@link LinkState} of each direction between
+ * nodes.
+ *
+ * <p>The state of a direction starts from the baseline. Faults on all links are applied first, then faults on specific
+ * directions. Within each group, a later fault overrides an earlier one that changes the same property. Faults end
+ * independently, so a direction that two faults cut reopens only when both have ended.
+ *
+ * <p>Not thread safe.
  */
 public final class ActiveFaults {
     private final LinkFaults baseline;
     private final List<Handle> active = new ArrayList<>();
     private final SortedMap<Direction, LinkState> lastReported = new TreeMap<>();
 
-    /** One fault from its begin to its end. Equal to itself only. */
+    /** Identifies one active fault, so that it can be ended. Handles are compared by identity. */
     public static final class Handle {
         private final Effect effect;
         private final SortedSet<Direction> cut;
@@ -32,12 +36,15 @@ public final class ActiveFaults {
             this.cut = Collections.unmodifiableSortedSet(cut);
         }
 
-        /** What it does. */
+        /** Returns the effect of the fault. */
         public Effect effect() {
             return effect;
         }
 
-        /** What it cuts, as drawn when it began; empty for a fault that does not cut. */
+        /**
+         * Returns the directions that the fault cuts, as chosen when it began. The set is unmodifiable, and empty if
+         * the fault cuts nothing.
+         */
         public SortedSet<Direction> cut() {
             return cut;
         }
@@ -48,22 +55,27 @@ public final class ActiveFaults {
         }
     }
 
-    /** None, in a network where everything arrives at once. */
+    /** Creates an instance with no active faults and the baseline {@link LinkFaults#NONE}. */
     public ActiveFaults() {
         this(LinkFaults.NONE);
     }
 
-    /** None; {@code baseline} is what happens on every link without faults. */
+    /**
+     * Creates an instance with no active faults.
+     *
+     * @param baseline the behavior of every link while no fault affects it
+     */
     public ActiveFaults(LinkFaults baseline) {
         this.baseline = baseline;
     }
 
     /**
-     * A fault begins, on top of those that are on.
+     * Activates a fault in addition to those that are already active.
      *
-     * @param effect one that lasts
-     * @param random from which a cut of some directions draws which
-     * @throws IllegalArgumentException if the kind of fault {@linkplain FaultKind#isInstant() takes no time}
+     * @param effect an effect that has a duration
+     * @param random chooses the directions that a partial partition cuts
+     * @return the handle to pass to {@link #end}
+     * @throws IllegalArgumentException if the kind of fault is {@linkplain FaultKind#isInstant() instantaneous}
      */
     public Handle begin(Effect effect, RandomGenerator random) {
         if (effect.kind().isInstant()) {
@@ -76,9 +88,9 @@ public final class ActiveFaults {
     }
 
     /**
-     * A fault ends.
+     * Deactivates a fault.
      *
-     * @throws IllegalStateException if it is not on
+     * @throws IllegalStateException if the fault is not active
      */
     public void end(Handle handle) {
         if (!active.remove(handle)) {
@@ -86,12 +98,15 @@ public final class ActiveFaults {
         }
     }
 
-    /** What is on, in the order in which it began. */
+    /** Returns the effects of the active faults, in the order in which they began. */
     public List<Effect> effects() {
         return active.stream().map(Handle::effect).toList();
     }
 
-    /** Whether a fault of this kind is on that befalls the node {@code name}, such as a second crash when the first ends. */
+    /**
+     * Returns whether a fault of the given kind is active on the node {@code name}. For example, a node must stay down
+     * if one crash ends while another is still active.
+     */
     public boolean isOn(FaultKind kind, String name) {
         return active.stream()
                 .anyMatch(handle -> handle.effect.kind() == kind
@@ -100,7 +115,7 @@ public final class ActiveFaults {
                                 || (handle.effect instanceof Effect.DiskFull full && full.covers(name))));
     }
 
-    /** What happens on every link without faults of its own. */
+    /** Returns the baseline combined with the active faults that affect all links. */
     public LinkFaults faultsOfAll() {
         LinkFaults all = baseline;
         for (Handle handle : active) {
@@ -112,7 +127,9 @@ public final class ActiveFaults {
         return all;
     }
 
-    /** The directions that have faults of their own, beside cuts. */
+    /**
+     * Returns the directions that an active link fault, such as loss or delay, names explicitly. Cuts are not included.
+     */
     public SortedSet<Direction> special() {
         SortedSet<Direction> special = new TreeSet<>();
         for (Handle handle : active) {
@@ -123,7 +140,7 @@ public final class ActiveFaults {
         return special;
     }
 
-    /** What holds for one direction. */
+    /** Returns the current state of one direction. */
     public LinkState state(Direction direction) {
         return state(direction, faultsOfAll());
     }
@@ -141,7 +158,7 @@ public final class ActiveFaults {
         return new LinkState(isCut ? LinkState.Passage.CUT : LinkState.Passage.OPEN, faults);
     }
 
-    /** What holds for each direction between nodes of these names. */
+    /** Returns the current state of every direction between the named nodes. */
     public SortedMap<Direction, LinkState> states(Collection<String> names) {
         LinkFaults all = faultsOfAll();
         SortedMap<Direction, LinkState> states = new TreeMap<>();
@@ -150,8 +167,9 @@ public final class ActiveFaults {
     }
 
     /**
-     * What is no longer as this method has last told it, among the directions between nodes of these names; of what it has
-     * never told, what is not {@link LinkState#CLEAR}. So whoever sets all that it tells has set all that holds.
+     * Returns the directions between the named nodes whose state has changed since this method last reported them. A
+     * direction that has never been reported is compared with {@link LinkState#CLEAR}. A caller that applies every
+     * result keeps its network in sync with the active faults.
      */
     public SortedMap<Direction, LinkState> changes(Collection<String> names) {
         SortedMap<Direction, LinkState> changes = new TreeMap<>();

@@ -3,21 +3,22 @@ package dev.muster.faults;
 import java.util.List;
 
 /**
- * Where a node lives in a {@link FaultyNetwork}.
+ * The addresses of a node in a {@link FaultyNetwork}.
  *
- * @param host the address by which the others know it; its own connections leave from there, too
- * @param port the port by which the others know it, 1 to 65535
- * @param bindHost the address at which it listens; differs from {@code host} where a proxy stands between
- * @param bindPort the port at which it listens, 1 to 65535
- * @param commandPrefix words that go before the command line of its process, such as {@code nsenter ...}; may be empty
+ * @param host the address at which other nodes reach the node; it must also be the source address of the node's
+ *     outbound connections
+ * @param port the port at which other nodes reach the node, 1 to 65535
+ * @param bindHost the address on which the node listens, which can differ from {@code host} behind a proxy
+ * @param bindPort the port on which the node listens, 1 to 65535
+ * @param commandPrefix the arguments to put before the node's command line, such as {@code nsenter ...}; may be empty
  */
 public record Attachment(String host, int port, String bindHost, int bindPort, List<String> commandPrefix) {
-    /** Copies the words. */
+    /** Makes an immutable copy of {@code commandPrefix}. */
     public Attachment {
         commandPrefix = List.copyOf(commandPrefix);
     }
 
-    /** {@code host:port}. */
+    /** Returns the advertised address as {@code host:port}. */
     public String address() {
         return host + ":" + port;
     }

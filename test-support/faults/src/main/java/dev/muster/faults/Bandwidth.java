@@ -1,17 +1,21 @@
 package dev.muster.faults;
 
 /**
- * What one direction between two nodes carries. Messages wait for each other in a queue; one that finds it full is
+ * The capacity of one direction between two nodes. Messages wait in a queue, and a message that finds the queue full is
  * dropped.
  *
- * @param bytesPerSecond the rate, at least 1; {@link Long#MAX_VALUE} = without limit
- * @param queueBytes how many bytes may wait, at least 1
+ * @param bytesPerSecond the rate, at least 1; {@link Long#MAX_VALUE} means unlimited
+ * @param queueBytes the capacity of the queue in bytes, at least 1
  */
 public record Bandwidth(long bytesPerSecond, long queueBytes) {
-    /** Everything passes at once. */
+    /** No bandwidth limit. */
     public static final Bandwidth UNLIMITED = new Bandwidth(Long.MAX_VALUE, Long.MAX_VALUE);
 
-    /** Checks that both are at least 1. */
+    /**
+     * Validates the arguments.
+     *
+     * @throws IllegalArgumentException if a value is less than 1
+     */
     public Bandwidth {
         if (bytesPerSecond < 1 || queueBytes < 1) {
             throw new IllegalArgumentException(
@@ -19,12 +23,12 @@ public record Bandwidth(long bytesPerSecond, long queueBytes) {
         }
     }
 
-    /** Whether it is a limit at all. */
+    /** Returns whether the rate is limited. */
     public boolean isLimited() {
         return bytesPerSecond != Long.MAX_VALUE;
     }
 
-    /** How long so many bytes take, in ns. */
+    /** Returns the time in nanoseconds that it takes to transmit {@code bytes} at this rate. */
     public long nanosFor(long bytes) {
         return (long) (bytes * 1e9 / bytesPerSecond);
     }

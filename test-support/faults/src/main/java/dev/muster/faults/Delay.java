@@ -1,18 +1,22 @@
 package dev.muster.faults;
 
 /**
- * How long a message is on its way: uniform between two bounds, and on top an exponential tail when asked for. The
- * wider the range, the more messages overtake each other.
+ * The latency distribution of a link: uniform between two bounds, plus an optional exponential tail. The wider the
+ * range, the more often messages are reordered.
  *
- * @param leastNanos the shortest delay, at least 0
- * @param mostNanos the longest delay before the tail, at least {@code leastNanos}
- * @param tailMeanNanos mean of an exponential delay added to it, at most 2 to the 55th ns, some 417 days; 0 = none
+ * @param leastNanos the minimum delay, at least 0
+ * @param mostNanos the maximum delay before the tail is added; at least {@code leastNanos} and less than 2<sup>61</sup>
+ * @param tailMeanNanos the mean of the exponential tail, or 0 for none; less than 2<sup>55</sup>, about 417 days
  */
 public record Delay(long leastNanos, long mostNanos, long tailMeanNanos) {
-    /** As soon as it can. */
+    /** No delay. */
     public static final Delay NONE = between(0, 0);
 
-    /** Checks that the delays are ordered and not negative. */
+    /**
+     * Validates the arguments.
+     *
+     * @throws IllegalArgumentException if a value is out of range or the minimum exceeds the maximum
+     */
     public Delay {
         if (leastNanos < 0 || mostNanos < leastNanos || mostNanos >= 1L << 61) {
             throw new IllegalArgumentException(
@@ -23,17 +27,17 @@ public record Delay(long leastNanos, long mostNanos, long tailMeanNanos) {
         }
     }
 
-    /** Uniform between the two, without a tail. */
+    /** Returns a delay that is uniformly distributed between the two bounds, inclusive, and has no tail. */
     public static Delay between(long leastNanos, long mostNanos) {
         return new Delay(leastNanos, mostNanos, 0);
     }
 
-    /** The same with an exponential tail of this mean. */
+    /** Returns a copy with an exponential tail of the given mean. */
     public Delay withTail(long meanNanos) {
         return new Delay(leastNanos, mostNanos, meanNanos);
     }
 
-    /** The delay that these random bits stand for, in ns. */
+    /** Samples a delay in nanoseconds. The same random bits always give the same delay. */
     public long drawn(long bits) {
         long uniform = leastNanos + Chance.below(bits, mostNanos - leastNanos + 1);
         if (tailMeanNanos == 0) {

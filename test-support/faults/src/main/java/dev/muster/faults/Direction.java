@@ -1,20 +1,24 @@
 package dev.muster.faults;
 
 /**
- * One way between two nodes.
+ * One direction of the link between two nodes. Directions are ordered by sender and then by receiver.
  *
- * @param from the name of the node that sends
- * @param to the name of the node that receives, another one
+ * @param from the name of the sending node
+ * @param to the name of the receiving node
  */
 public record Direction(String from, String to) implements Comparable<Direction> {
-    /** Checks that there are two nodes. */
+    /**
+     * Validates the arguments.
+     *
+     * @throws IllegalArgumentException if both names are the same
+     */
     public Direction {
         if (from.equals(to)) {
             throw new IllegalArgumentException("a direction must lead to another node, was from " + from + " to " + to);
         }
     }
 
-    /** The other way. */
+    /** Returns the opposite direction. */
     public Direction reversed() {
         return new Direction(to, from);
     }
@@ -25,7 +29,7 @@ public record Direction(String from, String to) implements Comparable<Direction>
         return byFrom != 0 ? byFrom : to.compareTo(other.to);
     }
 
-    /** As in a plan: {@code n1>n2}. */
+    /** Returns the direction in the syntax of a fault plan, such as {@code n1>n2}. */
     @Override
     public String toString() {
         return from + ">" + to;

@@ -7,11 +7,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
-/** Sets of directions between nodes; what would lead from a node to itself is left out. */
+/** Builds sets of directions between nodes. Directions from a node to itself are always omitted. */
 final class Directions {
     private Directions() {}
 
-    /** From each of the first to each of the second. */
+    /** Returns the directions from each node in {@code from} to each node in {@code to}. */
     static SortedSet<Direction> between(Collection<String> from, Collection<String> to) {
         SortedSet<Direction> directions = new TreeSet<>();
         for (String sender : from) {
@@ -22,19 +22,22 @@ final class Directions {
         return directions;
     }
 
-    /** Between each of the one side and each of the other. */
+    /** Returns both directions between each node on the left and each node on the right. */
     static SortedSet<Direction> bothWays(Collection<String> left, Collection<String> right) {
         SortedSet<Direction> directions = between(left, right);
         directions.addAll(between(right, left));
         return directions;
     }
 
-    /** The named ones, or, for all links, those between {@code names}. */
+    /**
+     * Returns the directions that {@code links} names, or all directions between {@code names} if it stands for all
+     * links.
+     */
     static SortedSet<Direction> resolve(Links links, Collection<String> names) {
         return links.isAll() ? between(names, names) : between(links.from(), links.to());
     }
 
-    /** From each to all but its two neighbors in the ring of {@code names}. */
+    /** Returns the directions from each node to all others except its two neighbors in the ring of {@code names}. */
     static SortedSet<Direction> betweenNonNeighbors(List<String> names) {
         SortedSet<Direction> directions = new TreeSet<>();
         int count = names.size();
@@ -48,7 +51,7 @@ final class Directions {
         return directions;
     }
 
-    /** Each direction between the two sides with this probability. */
+    /** Selects each direction between the two sides independently with the given probability. */
     static SortedSet<Direction> randomSubset(
             RandomGenerator random, double probability, Collection<String> left, Collection<String> right) {
         SortedSet<Direction> selected = new TreeSet<>();

@@ -1,11 +1,14 @@
 package dev.muster.faults;
 
-/** Which of the things that wait for a slow node's processor comes first. */
+/** The order in which a slow node handles its pending messages and timers; see {@link Slowness}. */
 public enum DrainOrder {
-    /** All messages that wait, then the timers; more messages than it can handle starve the timers. */
+    /**
+     * Handles all pending messages before any timer. Timers starve if messages arrive faster than the node handles
+     * them.
+     */
     MESSAGES_FIRST,
-    /** Whatever was due first, as in one mailbox. */
+    /** Handles messages and timers in the order in which they became due, like a single mailbox. */
     BY_TIME,
-    /** The timers that are due, then messages: as when what comes in has to pass a starved network thread first. */
+    /** Handles due timers before messages, as if incoming messages had to pass through a starved network thread. */
     TIMERS_FIRST
 }

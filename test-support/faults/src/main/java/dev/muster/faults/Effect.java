@@ -6,12 +6,18 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
-/** What a fault does while it lasts. Each prints as its text in a {@link FaultPlan}. */
+/**
+ * What a {@link Fault} does while it is active. The {@code toString} of each effect returns its syntax in a
+ * {@link FaultPlan}.
+ */
 public sealed interface Effect {
-    /** The kind of fault. */
+    /** Returns the kind of fault. */
     FaultKind kind();
 
-    /** The nodes it names, each once, in order; empty if it is about all or about none in particular. */
+    /**
+     * Returns the distinct node names that the effect mentions, in order. The list is empty if the effect applies to
+     * all nodes or to no particular node.
+     */
     default List<String> names() {
         return EffectNodeNames.namesIn(this);
     }
@@ -20,35 +26,44 @@ public sealed interface Effect {
         return names.stream().filter(other -> !other.equals(name)).toList();
     }
 
-    /** A cut that leaves every node in reach of every other is a mistake, and a test under it shows nothing. */
+    /** Rejects a cut that disconnects nothing, because a test would pass under it without proving anything. */
     private static void requireNonEmptyCut(String kindName, SortedSet<Direction> directions) {
         if (directions.isEmpty()) {
             throw new IllegalArgumentException("a " + kindName + " must cut at least one link");
         }
     }
 
-    /** Something that befalls one node. */
+    /** An effect on a single node. */
     sealed interface OnNode extends Effect {
-        /** The node's name. */
+        /** Returns the name of the affected node. */
         String name();
     }
 
-    /** Directions in which nothing arrives. */
+    /** An effect that blocks all traffic in some directions. */
     sealed interface Cutting extends Effect {
-        /** Which; {@code random} decides where the effect leaves it open. */
+        /**
+         * Returns the directions to cut.
+         *
+         * @param random chooses the directions of a {@link Partial} partition; other effects ignore it
+         */
         SortedSet<Direction> directions(RandomGenerator random);
     }
 
-    /** Another behavior of links. */
+    /** An effect that degrades links without cutting them, such as loss or delay. */
     sealed interface OnLinks extends Effect {
-        /** Which links. */
+        /** Returns the affected links. */
         Links links();
 
-        /** What happens on them, given what would without this effect. */
+        /**
+         * Applies this effect to a link.
+         *
+         * @param before the behavior of the link without this effect
+         * @return the behavior of the link with this effect
+         */
         LinkFaults on(LinkFaults before);
     }
 
-    /** Ends the node; it starts again when the fault ends. */
+    /** Kills the node without a graceful shutdown. The node starts again when the fault ends. */
     record Crash(String name) implements OnNode {
         @Override
         public FaultKind kind() {
@@ -61,7 +76,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Ends the node and starts it again at once. */
+    /** Kills the node and starts it again immediately. */
     record Restart(String name) implements OnNode {
         @Override
         public FaultKind kind() {
@@ -74,7 +89,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Pauses the node. */
+    /** Pauses the node. The {@link PauseMode} determines whether its timers keep firing. */
     record Pause(String name, PauseMode mode) implements OnNode {
         @Override
         public FaultKind kind() {
@@ -87,7 +102,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Lets the node run in slices. */
+    /** Starves the node of CPU, so that it runs only in the time slices that {@link Slowness} describes. */
     record Slow(String name, Slowness slowness) implements OnNode {
         @Override
         public FaultKind kind() {
@@ -100,9 +115,16 @@ public sealed interface Effect {
         }
     }
 
-    /** Lets the node's wall clock be ahead by so much, or behind if it is negative. What measures durations goes on. */
+    /**
+     * Moves the node's wall clock ahead by {@code offsetNanos}, or back if the offset is negative. The monotonic clock
+     * is not affected.
+     */
     record Clock(String name, long offsetNanos) implements OnNode {
-        /** Checks that the offset has an opposite. */
+        /**
+         * Validates the offset.
+         *
+         * @throws IllegalArgumentException if it is {@link Long#MIN_VALUE}, which cannot be negated
+         */
         public Clock {
             if (offsetNanos == Long.MIN_VALUE) {
                 throw new IllegalArgumentException("the offset must be within 292 years, was " + offsetNanos + " ns");
@@ -120,9 +142,13 @@ public sealed interface Effect {
         }
     }
 
-    /** Cuts these directions. */
+    /** Cuts the given directions and leaves the opposite directions open. */
     record OneWay(Links links) implements Cutting {
-        /** Checks that the links are named. */
+        /**
+         * Validates the links.
+         *
+         * @throws IllegalArgumentException if they are {@link Links#ALL}
+         */
         public OneWay {
             if (links.isAll()) {
                 throw new IllegalArgumentException("a cut must name its links, was all");
@@ -145,9 +171,13 @@ public sealed interface Effect {
         }
     }
 
-    /** Cuts two sides from each other. */
+    /** Cuts both directions between every node on the left and every node on the right. */
     record Partition(List<String> left, List<String> right) implements Cutting {
-        /** Copies the sides and checks that they differ. */
+        /**
+         * Copies and validates the sides.
+         *
+         * @throws IllegalArgumentException if the partition would cut no link
+         */
         public Partition {
             left = List.copyOf(left);
             right = List.copyOf(right);
@@ -170,9 +200,13 @@ public sealed interface Effect {
         }
     }
 
-    /** Cuts two sides from each other, but for one that reaches both. */
+    /** Partitions two sides from each other, except for the node {@code via}, which stays connected to both. */
     record Bridge(List<String> left, String via, List<String> right) implements Cutting {
-        /** Copies the sides and checks that they differ without {@code via}. */
+        /**
+         * Copies and validates the sides.
+         *
+         * @throws IllegalArgumentException if no link would be cut once {@code via} is excluded
+         */
         public Bridge {
             left = List.copyOf(left);
             right = List.copyOf(right);
@@ -195,9 +229,14 @@ public sealed interface Effect {
         }
     }
 
-    /** Lets each reach only the one before and the one after it. */
+    /** Arranges the nodes in a ring in which each can reach only its two neighbors. */
     record Ring(List<String> names) implements Cutting {
-        /** Copies the names and checks that there are at least four: in a smaller ring each is everybody's neighbor. */
+        /**
+         * Copies and validates the names.
+         *
+         * @throws IllegalArgumentException if there are fewer than four nodes, because all nodes of a smaller ring are
+         *     neighbors
+         */
         public Ring {
             names = List.copyOf(names);
             requireNonEmptyCut("ring", Directions.betweenNonNeighbors(names));
@@ -219,9 +258,17 @@ public sealed interface Effect {
         }
     }
 
-    /** Cuts a share of the directions between two sides. */
+    /**
+     * A partial partition, which cuts each direction between the two sides independently with the probability
+     * {@code share}.
+     */
     record Partial(List<String> left, List<String> right, double share) implements Cutting {
-        /** Copies the sides and checks that they differ, and the share. */
+        /**
+         * Copies the sides and validates the arguments.
+         *
+         * @throws IllegalArgumentException if there is no link between the sides, or {@code share} is not between 0 and
+         *     1
+         */
         public Partial {
             left = List.copyOf(left);
             right = List.copyOf(right);
@@ -247,9 +294,14 @@ public sealed interface Effect {
         }
     }
 
-    /** Loses messages, doubles them, brings earlier ones along or changes bits of them. */
+    /** Drops, duplicates, replays or corrupts each message with the given probability, depending on {@code kind}. */
     record Unreliable(FaultKind kind, double probability, Links links) implements OnLinks {
-        /** Checks the kind and the probability. */
+        /**
+         * Validates the arguments.
+         *
+         * @throws IllegalArgumentException if the kind is not {@code LOSS}, {@code DUPLICATION}, {@code REPLAY} or
+         *     {@code CORRUPTION}, or the probability is not at least 0 and below 1
+         */
         public Unreliable {
             applyProbability(kind, probability, LinkFaults.NONE);
         }
@@ -277,7 +329,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Gives messages another delay. */
+    /** Replaces the latency distribution of the links. */
     record Delayed(Delay delay, Links links) implements OnLinks {
         @Override
         public FaultKind kind() {
@@ -295,7 +347,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Gives links a bandwidth. */
+    /** Limits the bandwidth of the links. */
     record Narrow(Bandwidth bandwidth, Links links) implements OnLinks {
         @Override
         public FaultKind kind() {
@@ -313,7 +365,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Holds some messages back. */
+    /** Holds some messages back, so that later messages overtake them. */
     record Reordered(Reordering reordering, Links links) implements OnLinks {
         @Override
         public FaultKind kind() {
@@ -331,14 +383,21 @@ public sealed interface Effect {
         }
     }
 
-    /** Breaks the connections between each of the first and each of the second, or all there are. */
+    /**
+     * Resets the TCP connections between the nodes at the two ends of the links, or all connections for
+     * {@link Links#ALL}.
+     */
     record Reset(Links links) implements Effect {
         @Override
         public FaultKind kind() {
             return FaultKind.RESET;
         }
 
-        /** Whose connections break among nodes of these names: each pair once, the lesser name first. */
+        /**
+         * Returns each pair of nodes whose connections are reset, once, with the lexicographically smaller name first.
+         *
+         * @param names all node names; used only if the effect applies to all links
+         */
         public SortedSet<Direction> pairs(Collection<String> names) {
             SortedSet<Direction> pairs = new TreeSet<>();
             for (Direction direction : Directions.resolve(links, names)) {
@@ -353,12 +412,12 @@ public sealed interface Effect {
         }
     }
 
-    /** Leaves no room on the disk to which these nodes write, or, without names, all nodes. */
+    /** Fills the disks of the named nodes, or of all nodes if {@code names} is empty. */
     record DiskFull(List<String> names) implements Effect {
-        /** Every node's disk. */
+        /** Fills the disk of every node. */
         public static final DiskFull ALL = new DiskFull(List.of());
 
-        /** Copies the names. */
+        /** Makes an immutable copy of the names. */
         public DiskFull {
             names = List.copyOf(names);
         }
@@ -368,7 +427,7 @@ public sealed interface Effect {
             return FaultKind.DISK_FULL;
         }
 
-        /** Whether it is about the node {@code name}. */
+        /** Returns whether the effect applies to the node {@code name}. */
         public boolean covers(String name) {
             return names.isEmpty() || names.contains(name);
         }
@@ -379,9 +438,13 @@ public sealed interface Effect {
         }
     }
 
-    /** Lets timers set from now on fire late. */
+    /** Makes timers that are scheduled while the fault is active fire up to {@code mostNanos} late. */
     record Jitter(long mostNanos) implements Effect {
-        /** Checks that it is not negative. */
+        /**
+         * Validates the maximum delay.
+         *
+         * @throws IllegalArgumentException if it is negative
+         */
         public Jitter {
             if (mostNanos < 0) {
                 throw new IllegalArgumentException("jitter must be at least 0, was " + mostNanos);

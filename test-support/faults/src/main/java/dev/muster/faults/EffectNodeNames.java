@@ -4,11 +4,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The names of nodes in an effect. */
+/** Extracts the node names that an {@link Effect} mentions. */
 final class EffectNodeNames {
     private EffectNodeNames() {}
 
-    /** Each once, in the order of the text. */
+    /** Returns the distinct names in the order in which they appear in the text format. */
     static List<String> namesIn(Effect effect) {
         if (effect instanceof Effect.OnNode onNode) {
             return List.of(onNode.name());

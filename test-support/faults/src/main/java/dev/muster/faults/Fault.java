@@ -1,18 +1,23 @@
 package dev.muster.faults;
 
 /**
- * One fault of a plan.
+ * One entry of a {@link FaultPlan}: an effect with a start time and a duration.
  *
- * @param atNanos when it begins, after the instant at which the plan is applied; at least 0
- * @param effect what it does
- * @param durationNanos how long it lasts, at least 0; {@link #FOREVER}; 0 for a kind that
- *     {@linkplain FaultKind#isInstant() takes no time}
+ * @param atNanos the start time, relative to the start of the plan; at least 0
+ * @param effect what the fault does
+ * @param durationNanos the duration, at least 0, or {@link #FOREVER}; must be 0 for an
+ *     {@linkplain FaultKind#isInstant() instantaneous} kind
  */
 public record Fault(long atNanos, Effect effect, long durationNanos) {
     /** The duration of a fault that never ends. */
     public static final long FOREVER = Long.MAX_VALUE;
 
-    /** Checks the times. */
+    /**
+     * Validates the times.
+     *
+     * @throws IllegalArgumentException if a time is negative, the end time overflows, or an instantaneous fault has a
+     *     duration
+     */
     public Fault {
         if (atNanos < 0 || durationNanos < 0) {
             throw new IllegalArgumentException(
@@ -27,22 +32,22 @@ public record Fault(long atNanos, Effect effect, long durationNanos) {
         }
     }
 
-    /** Whether it never ends. */
+    /** Returns whether the fault never ends. */
     public boolean isForever() {
         return durationNanos == FOREVER;
     }
 
-    /** When it ends, after the instant at which the plan is applied; {@link #FOREVER} for never. */
+    /** Returns the end time relative to the start of the plan, or {@link #FOREVER} if the fault never ends. */
     public long endNanos() {
         return isForever() ? FOREVER : atNanos + durationNanos;
     }
 
-    /** The same for another time. */
+    /** Returns a copy with the given duration in nanoseconds. */
     public Fault lasting(long nanos) {
         return new Fault(atNanos, effect, nanos);
     }
 
-    /** Its line in a plan, such as {@code 12.5s pause n3 8s}. */
+    /** Returns the fault as a line of a plan, such as {@code 12.5s pause n3 8s}. */
     @Override
     public String toString() {
         String prefix = FaultLineFormat.formatTime(atNanos) + " " + effect;

@@ -3,59 +3,64 @@ package dev.muster.faults;
 import java.util.Locale;
 
 /**
- * The kinds of fault a {@link FaultPlan} knows; in its text, the name in lower case. New ones come last: a seed draws its
- * plan kind by kind, in this order.
+ * The kinds of fault that a {@link FaultPlan} can contain.
+ *
+ * <p>New constants must be added at the end: random plans are generated kind by kind in this order, so any other change
+ * would alter the plan of an existing seed.
  */
 public enum FaultKind {
-    /** A node ends without a word, and starts again when the fault ends. */
+    /** A node is killed without a graceful shutdown, and starts again when the fault ends. */
     CRASH,
-    /** A node ends and starts again at once. */
+    /** A node is killed and starts again immediately. */
     RESTART,
-    /** A node is paused, {@link PauseMode#STOP}. */
+    /** A node is frozen completely; see {@link PauseMode#STOP}. */
     PAUSE,
-    /** A node is paused, {@link PauseMode#BLOCK}. */
+    /** A node's traffic is held while its timers keep firing; see {@link PauseMode#BLOCK}. */
     BLOCK,
-    /** A node runs in slices. */
+    /** A node is starved of CPU; see {@link Slowness}. */
     SLOW,
-    /** Some directions are cut. */
+    /** Specific directions are cut, while the opposite directions stay open. */
     CUT,
-    /** Two sides are cut from each other. */
+    /** Two groups of nodes cannot reach each other. */
     PARTITION,
-    /** Two sides are cut from each other, but for one node that reaches both. */
+    /** Two groups of nodes cannot reach each other, but one node reaches both. */
     BRIDGE,
-    /** Each node reaches only its two neighbors. */
+    /** Each node can reach only its two neighbors in a ring. */
     RING,
-    /** Some directions between two sides are cut, drawn by chance. */
+    /** Randomly chosen directions between two groups of nodes are cut. */
     PARTIAL,
     /** Messages are lost. */
     LOSS,
     /** Messages arrive twice. */
     DUPLICATION,
-    /** Earlier messages arrive again. */
+    /** Copies of earlier messages are delivered again. */
     REPLAY,
-    /** Messages take another time. */
+    /** Messages are delayed. */
     DELAY,
-    /** Links are narrow. */
+    /** Links have limited bandwidth. */
     BANDWIDTH,
     /** Timers fire late. */
     JITTER,
-    /** Bits of messages change. */
+    /** Bits in messages are flipped. */
     CORRUPTION,
-    /** Some messages are held back, so that others overtake them. */
+    /** Some messages are held back, so that later messages overtake them. */
     REORDERING,
-    /** Connections break: both ends see a reset. */
+    /** TCP connections are reset at both ends. */
     RESET,
-    /** A node's wall clock is wrong. */
+    /** A node's wall clock is skewed. */
     CLOCK,
-    /** There is no room left on a disk. */
+    /** A node's disk is full. */
     DISK_FULL;
 
-    /** As in the text of a plan. */
+    /** Returns the keyword of this kind in a plan: its name in lower case with hyphens, such as {@code disk-full}. */
     public String word() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Whether it happens and is over: such a fault takes no time and has no end. */
+    /**
+     * Returns whether a fault of this kind is instantaneous and so has no duration. This is true for {@link #RESTART}
+     * and {@link #RESET}.
+     */
     public boolean isInstant() {
         return this == RESTART || this == RESET;
     }

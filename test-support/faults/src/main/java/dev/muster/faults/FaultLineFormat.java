@@ -7,7 +7,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 
-/** The text of one fault: {@code when what duration}, words apart by blanks. */
+/**
+ * Parses and formats one line of a {@link FaultPlan}: the start time, the effect and the duration, separated by
+ * whitespace.
+ */
 final class FaultLineFormat {
     private static final List<String> UNITS = List.of("ns", "us", "ms", "s", "m", "h");
     private static final List<Long> UNIT_NANOS =
@@ -19,14 +22,14 @@ final class FaultLineFormat {
         this.tokens = new ArrayDeque<>(tokens);
     }
 
-    /** The fault in {@code line}; an error says what is wrong, but not where. */
+    /** Parses one line. Error messages do not include the line, which the caller adds. */
     static Fault parse(String line) {
         return new FaultLineFormat(List.of(line.strip().split("\\s+"))).readFault();
     }
 
-    // ---- printing
+    // Formatting
 
-    /** A time, exactly, such as {@code 12.5s} or {@code 300ms}. */
+    /** Formats a time without losing precision, such as {@code 12.5s} or {@code 300ms}. */
     static String formatTime(long nanos) {
         int unit = nanos == 0 ? 3 : 0;
         while (unit < 3 && nanos >= UNIT_NANOS.get(unit + 1)) {
@@ -36,7 +39,7 @@ final class FaultLineFormat {
         return amount.stripTrailingZeros().toPlainString() + UNITS.get(unit);
     }
 
-    /** Names joined by commas, sides by bars. */
+    /** Joins the names of each side with commas, and the sides with {@code |}. */
     @SafeVarargs
     static String formatSides(List<String>... sides) {
         List<String> joined = new ArrayList<>();
@@ -62,7 +65,7 @@ final class FaultLineFormat {
         return reordering.probability() + " by=" + formatTime(reordering.byNanos());
     }
 
-    /** A time with its sign, such as {@code +1h}. */
+    /** Formats a time with an explicit sign, such as {@code +1h}. */
     static String formatOffset(long nanos) {
         return (nanos < 0 ? "-" : "+") + formatTime(Math.abs(nanos));
     }
@@ -71,7 +74,7 @@ final class FaultLineFormat {
         return formatTime(minNanos) + ".." + formatTime(maxNanos);
     }
 
-    // ---- parsing
+    // Parsing
 
     private Fault readFault() {
         long atNanos = parseTime("the start time", nextToken("the start time"));
@@ -204,7 +207,10 @@ final class FaultLineFormat {
         return word;
     }
 
-    /** The value of {@code key=value} when that is the next word. */
+    /**
+     * Consumes the next token if it has the form {@code key=value} and returns the value; otherwise returns the
+     * default.
+     */
     private String readOption(String key, String defaultValue) {
         String word = tokens.peek();
         if (word == null || !word.startsWith(key + "=")) {

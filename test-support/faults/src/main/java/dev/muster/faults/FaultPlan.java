@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The faults of one run, in a form to read, to keep and to replay: one a line.
+ * The schedule of faults for one test run. A plan has a text format, with one fault per line, so that it can be read,
+ * saved and replayed:
  *
  * <pre>
  * 12.5s pause n3 8s
@@ -33,33 +34,41 @@ import java.util.Set;
  * 40s disk-full all 10s
  * </pre>
  *
- * <p>Times are in ns, us, ms, s, m or h. Empty lines and those that begin with # say nothing. What follows a word as
- * {@code key=value} may be left out. A restart and a reset take no time.
+ * <p>A line consists of the start time, the kind of fault, its arguments and the duration. {@code restart} and
+ * {@code reset} have no duration. Times take the unit ns, us, ms, s, m or h. Blank lines and lines that start with
+ * {@code #} are ignored. The {@code key=value} options may be omitted; they default to the values shown above, except
+ * that {@code tail} defaults to 0.
  *
- * <p>A plan says what happens, not where: a simulator has no disks, and not every network can do every fault. Whoever runs
- * one refuses what it cannot do, and calls {@link #requireNames}.
+ * <pre>{@code
+ * FaultPlan plan = FaultPlan.parse("5s partition n1|n2,n3 10s").requireNames(List.of("n1", "n2", "n3"));
+ * }</pre>
  *
- * @param faults in no order
+ * <p>A plan is independent of the environment that runs it, and not every environment supports every fault: the
+ * simulator has no disks, for example. A runner must reject the faults that it does not support and call
+ * {@link #requireNames}.
+ *
+ * @param faults the faults, in any order
  */
 public record FaultPlan(List<Fault> faults) {
-    /** No faults. */
+    /** The plan without faults. */
     public static final FaultPlan EMPTY = new FaultPlan(List.of());
 
-    /** Copies the faults. */
+    /** Makes an immutable copy of the faults. */
     public FaultPlan {
         faults = List.copyOf(faults);
     }
 
     /**
-     * The plan in {@code text}.
+     * Parses a plan from its text format.
      *
-     * @throws IllegalArgumentException for a line that is not a fault; names the line's number, its text and what is wrong
+     * @throws IllegalArgumentException if a line is invalid; the message contains the line number, the line and the
+     *     problem
      */
     public static FaultPlan parse(String text) {
         List<Fault> faults = new ArrayList<>();
         int lineNumber = 0;
         for (String rawLine : text.lines().toList()) {
-            // An editor may leave a mark at the beginning, and a web page spaces that do not break.
+            // Editors may insert a byte order mark, and text copied from a web page may contain non-breaking spaces.
             String line = rawLine.replaceAll("\\p{Cf}", "").replaceAll("\\p{Z}", " ");
             lineNumber++;
             if (!line.isBlank() && !line.strip().startsWith("#")) {
@@ -74,26 +83,32 @@ public record FaultPlan(List<Fault> faults) {
         return new FaultPlan(faults);
     }
 
-    /** A plan by swarm out of all kinds of fault; see {@link #random(long, List, long, Set)}. */
+    /** Generates a random plan from all kinds of fault; see {@link #random(long, List, long, Set)}. */
     public static FaultPlan random(long seed, List<String> names, long durationNanos) {
         return random(seed, names, durationNanos, EnumSet.allOf(FaultKind.class));
     }
 
     /**
-     * A plan by swarm: each seed draws its own subset of {@code kinds}, and for each of them how often and how strong,
-     * since a run with every fault at once hides what a few of them would show (Groce, Zhang, Eide, Chen and Regehr: Swarm
-     * Testing, 2012). Every fault has ended after {@code durationNanos}.
+     * Generates a random plan. The same arguments always give the same plan.
      *
-     * @param names at least two
+     * <p>Each seed selects its own subset of {@code kinds}, and the number and severity of the faults of each kind,
+     * because a run with every fault at once hides bugs that a few faults would expose (Groce, Zhang, Eide, Chen and
+     * Regehr: Swarm Testing, 2012).
+     *
+     * @param names the node names, at least two
+     * @param durationNanos the time by which every fault has ended, at least 1
+     * @param kinds the kinds of fault to choose from
+     * @throws IllegalArgumentException if there are fewer than two names or the duration is not positive
      */
     public static FaultPlan random(long seed, List<String> names, long durationNanos, Set<FaultKind> kinds) {
         return new SwarmPlanGenerator(seed, names, durationNanos).generate(kinds);
     }
 
     /**
-     * This plan, if each node that it names is one of {@code names}.
+     * Checks that the plan mentions only the given nodes.
      *
-     * @throws IllegalArgumentException if one is not: says in which fault, and which there are
+     * @return this plan
+     * @throws IllegalArgumentException if a fault names another node
      */
     public FaultPlan requireNames(Collection<String> names) {
         for (Fault fault : faults) {
@@ -108,7 +123,10 @@ public record FaultPlan(List<Fault> faults) {
         return this;
     }
 
-    /** When the last fault that ends has ended; 0 for a plan without. */
+    /**
+     * Returns the time of the last start or end of a fault, relative to the start of the plan, or 0 if the plan is
+     * empty. A fault that never ends counts with its start time.
+     */
     public long endNanos() {
         return faults.stream()
                 .mapToLong(fault -> fault.isForever() ? fault.atNanos() : fault.endNanos())
@@ -116,7 +134,7 @@ public record FaultPlan(List<Fault> faults) {
                 .orElse(0);
     }
 
-    /** The text that {@link #parse} reads. */
+    /** Returns the plan in the text format that {@link #parse} reads. */
     public String print() {
         StringBuilder text = new StringBuilder();
         faults.forEach(fault -> text.append(fault).append('\n'));

@@ -4,42 +4,49 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * A network of nodes on this machine whose links can be made faulty. Thread safe. Nothing of it is left on the machine
- * after {@link #close}, nor 10 s after the death of the JVM that opened it.
+ * A network between processes on this machine into whose links faults can be injected. Implementations are thread safe.
+ *
+ * <p>The network leaves nothing on the machine after {@link #close}. If the JVM that opened it dies, it is cleaned up
+ * within 10 seconds.
  */
 public interface FaultyNetwork extends AutoCloseable {
-    /** How it works. */
+    /** Returns the mechanism that this network uses to inject faults. */
     NetworkMode mode();
 
-    /** Why it cannot do faults of this kind, as a clause after "because"; empty if it can, or if the kind is not one of links. */
+    /**
+     * Returns the reason why this network does not support the kind of fault, phrased to follow "because". Returns
+     * empty if the kind is supported or is not a link fault.
+     */
     Optional<String> cannot(FaultKind kind);
 
     /**
-     * A place for the node {@code name}; the same one if it has been asked for before.
+     * Adds a node to the network and returns its addresses. Repeated calls with the same name return the same
+     * addresses.
      *
-     * @throws IOException if the machine refuses
+     * @throws IOException if the operating system cannot provide the addresses
      */
     Attachment attach(String name) throws IOException;
 
     /**
-     * Replaces what holds for {@code direction}, whose ends are attached; it is in force when this returns.
+     * Replaces the state of one direction. The new state is in effect when this method returns.
      *
-     * @throws IllegalArgumentException if an end is not attached
-     * @throws UnsupportedOperationException if {@link #cannot} says so
+     * @throws IllegalArgumentException if one of the nodes is not attached
+     * @throws UnsupportedOperationException if the state contains an unsupported fault; see {@link #cannot}
      */
     void set(Direction direction, LinkState state);
 
     /**
-     * Breaks the TCP connections between the two, in both directions: both ends see a reset.
+     * Resets all TCP connections between the two nodes, whichever opened them. Both ends see the reset.
      *
-     * @throws IllegalArgumentException if one is not attached
-     * @throws UnsupportedOperationException if {@link #cannot} says so
+     * @throws IllegalArgumentException if one of the nodes is not attached
+     * @throws UnsupportedOperationException if resets are unsupported; see {@link #cannot}
      */
     void reset(String first, String second);
 
-    /** The rules in force and what they have counted, for a person. */
+    /** Returns a human-readable report of the current rules and their counters. */
     String describe();
 
+    /** Removes the network and releases its addresses and other resources. */
     @Override
     void close();
 }

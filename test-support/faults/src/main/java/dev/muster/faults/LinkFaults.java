@@ -1,15 +1,15 @@
 package dev.muster.faults;
 
 /**
- * What happens to a message, or a packet, on its way.
+ * The faults that affect each message or packet on a link. All probabilities are at least 0 and below 1.
  *
- * @param loss probability that it is lost, 0 to below 1
- * @param duplication probability that a second copy arrives, with a delay of its own, 0 to below 1
- * @param replay probability that it brings along an earlier message, 0 to below 1
- * @param corruption probability that bits of it change, 0 to below 1
- * @param reordering whether some are held back
- * @param delay how long it takes
- * @param bandwidth what one direction between two nodes carries
+ * @param loss the probability that a message is dropped
+ * @param duplication the probability that a second copy is delivered, with its own delay
+ * @param replay the probability that a message triggers the redelivery of an earlier one
+ * @param corruption the probability that bits of a message are flipped
+ * @param reordering how often and how long messages are held back
+ * @param delay the latency distribution
+ * @param bandwidth the capacity of each direction
  */
 public record LinkFaults(
         double loss,
@@ -19,10 +19,14 @@ public record LinkFaults(
         Reordering reordering,
         Delay delay,
         Bandwidth bandwidth) {
-    /** Everything arrives, once, as it was, as soon as it can. */
+    /** A perfect link, which delivers every message once, unchanged and without delay. */
     public static final LinkFaults NONE = new LinkFaults(0, 0, 0, 0, Reordering.NONE, Delay.NONE, Bandwidth.UNLIMITED);
 
-    /** Checks the probabilities. */
+    /**
+     * Validates the probabilities.
+     *
+     * @throws IllegalArgumentException if one is not at least 0 and below 1
+     */
     public LinkFaults {
         Reordering.requireProbability("loss", loss);
         Reordering.requireProbability("duplication", duplication);
@@ -30,47 +34,47 @@ public record LinkFaults(
         Reordering.requireProbability("corruption", corruption);
     }
 
-    /** A quiet network to simulate: no loss, no duplicates, 0.1 to 1 ms. */
+    /** Returns a healthy link for simulations, with a delay of 0.1 to 1 ms and no other faults. */
     public static LinkFaults quiet() {
         return NONE.withDelay(Delay.between(100_000, 1_000_000));
     }
 
-    /** A bad one: a fifth is lost, a tenth doubled, delays from 0.1 ms to 200 ms, so that most messages are out of order. */
+    /** Returns a bad link, with 20% loss, 10% duplication and a delay of 0.1 to 200 ms that reorders most messages. */
     public static LinkFaults harsh() {
         return NONE.withLoss(0.2).withDuplication(0.1).withDelay(Delay.between(100_000, 200_000_000));
     }
 
-    /** The same with another loss. */
+    /** Returns a copy with the given probability of loss. */
     public LinkFaults withLoss(double probability) {
         return new LinkFaults(probability, duplication, replay, corruption, reordering, delay, bandwidth);
     }
 
-    /** The same with another duplication. */
+    /** Returns a copy with the given probability of duplication. */
     public LinkFaults withDuplication(double probability) {
         return new LinkFaults(loss, probability, replay, corruption, reordering, delay, bandwidth);
     }
 
-    /** The same with another replay. */
+    /** Returns a copy with the given probability of replay. */
     public LinkFaults withReplay(double probability) {
         return new LinkFaults(loss, duplication, probability, corruption, reordering, delay, bandwidth);
     }
 
-    /** The same with another corruption. */
+    /** Returns a copy with the given probability of corruption. */
     public LinkFaults withCorruption(double probability) {
         return new LinkFaults(loss, duplication, replay, probability, reordering, delay, bandwidth);
     }
 
-    /** The same with another reordering. */
+    /** Returns a copy with the given reordering. */
     public LinkFaults withReordering(Reordering next) {
         return new LinkFaults(loss, duplication, replay, corruption, next, delay, bandwidth);
     }
 
-    /** The same with another delay. */
+    /** Returns a copy with the given latency distribution. */
     public LinkFaults withDelay(Delay next) {
         return new LinkFaults(loss, duplication, replay, corruption, reordering, next, bandwidth);
     }
 
-    /** The same with another bandwidth. */
+    /** Returns a copy with the given bandwidth limit. */
     public LinkFaults withBandwidth(Bandwidth next) {
         return new LinkFaults(loss, duplication, replay, corruption, reordering, delay, next);
     }

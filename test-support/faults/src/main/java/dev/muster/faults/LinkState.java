@@ -1,35 +1,37 @@
 package dev.muster.faults;
 
 /**
- * All that holds for one direction between two nodes.
+ * The complete state of one direction between two nodes.
  *
- * @param passage whether anything passes at all
- * @param faults what happens to what passes
+ * @param passage whether the direction is open or cut
+ * @param faults the faults that affect traffic while it is open
  */
 public record LinkState(Passage passage, LinkFaults faults) {
-    /** As if there were no fault: all passes, at once. */
+    /** An open direction without faults. */
     public static final LinkState CLEAR = new LinkState(Passage.OPEN, LinkFaults.NONE);
 
-    /** Whether anything passes. */
+    /** Whether a direction is open or cut. */
     public enum Passage {
-        /** What is sent is under way. */
+        /** Traffic passes, subject to the {@link LinkFaults}. */
         OPEN,
         /**
-         * Nothing that is sent arrives, and nobody is told. While only one direction is cut, what a transport answers to
-         * what it has received still passes it, if there is no content in it: in TCP, acknowledgements, with SYN or without,
-         * but neither FIN nor RST. TCP would else make every cut of one direction one of both. So in every mode connections
-         * can be opened and used against a cut of one direction, and not along it; along it, the opener of a connection
-         * waits, or, in the modes PROXY and FILTER, gets one over which nothing arrives.
+         * No data is delivered, and the sender receives no error.
+         *
+         * <p>While the opposite direction is open, transport acknowledgments without payload still pass. In TCP these
+         * are ACK and SYN-ACK segments, but not FIN or RST. Otherwise TCP would turn every one-way cut into a two-way
+         * cut. In every {@link NetworkMode}, a node can therefore open and use a connection in the open direction, but
+         * not in the cut direction. There, the connection attempt hangs or, in the modes {@code PROXY} and
+         * {@code FILTER}, yields a connection that delivers nothing.
          */
         CUT
     }
 
-    /** The same, cut. */
+    /** Returns a copy that is cut and has the same faults. */
     public LinkState cut() {
         return new LinkState(Passage.CUT, faults);
     }
 
-    /** Whether it is cut. */
+    /** Returns whether the direction is cut. */
     public boolean isCut() {
         return passage == Passage.CUT;
     }

@@ -3,16 +3,22 @@ package dev.muster.faults;
 import java.util.List;
 
 /**
- * The directions a fault is about: from each of the first to each of the second, or all there are.
+ * The directions that a fault applies to: from each node in {@code from} to each node in {@code to}, or
+ * {@linkplain #ALL all links}.
  *
- * @param from names; empty for all links
- * @param to names; empty if and only if {@code from} is
+ * @param from the names of the sending nodes; empty for all links
+ * @param to the names of the receiving nodes; empty if and only if {@code from} is empty
  */
 public record Links(List<String> from, List<String> to) {
-    /** Every link. */
+    /** All links between all nodes. */
     public static final Links ALL = new Links(List.of(), List.of());
 
-    /** Copies the names. */
+    /**
+     * Copies and validates the names.
+     *
+     * @throws IllegalArgumentException if only one list is empty, or the lists describe no direction between two
+     *     different nodes
+     */
     public Links {
         from = List.copyOf(from);
         to = List.copyOf(to);
@@ -24,22 +30,22 @@ public record Links(List<String> from, List<String> to) {
         }
     }
 
-    /** One direction between two nodes. */
+    /** Returns the single direction from one node to another. */
     public static Links of(String from, String to) {
         return new Links(List.of(from), List.of(to));
     }
 
-    /** Whether every link is meant. */
+    /** Returns whether this stands for all links. */
     public boolean isAll() {
         return from.isEmpty();
     }
 
-    /** Whether {@code direction} is among those that are named; never, where every link is meant. */
+    /** Returns whether the two lists name the direction. Always false for {@link #ALL}. */
     boolean explicitlyIncludes(Direction direction) {
         return from.contains(direction.from()) && to.contains(direction.to());
     }
 
-    /** {@code all}, or names joined by commas on both sides of {@code >}. */
+    /** Returns the links in the syntax of a fault plan, such as {@code all} or {@code n1,n2>n3}. */
     @Override
     public String toString() {
         return isAll() ? "all" : String.join(",", from) + ">" + String.join(",", to);

@@ -1,16 +1,25 @@
 package dev.muster.faults;
 
-/** The ways to put faults on the links between processes of one machine, the most faithful first. */
+/** The mechanisms for injecting faults between processes on one machine, from the most realistic to the least. */
 public enum NetworkMode {
     /**
-     * Each node has a network namespace of its own; all packets between them pass a switch in this JVM. Every fault, packet
-     * by packet. Needs Linux, root, and {@code /dev/net/tun}.
+     * Each node has its own network namespace, and all packets pass through a switch in this JVM. Supports every link
+     * fault at packet level. Requires Linux, root and {@code /dev/net/tun}.
      */
     NAMESPACES,
-    /** Each node has a loopback address of its own; the kernel's packet filter drops. Needs Linux, root, and {@code nft}. */
+    /**
+     * Each node has its own loopback address, and the kernel's packet filter injects the faults. Does not support
+     * delay, replay or reordering. Requires Linux, root and {@code nft}.
+     */
     NFTABLES,
-    /** Each node has a loopback address, at which a proxy in this JVM listens. Faults of TCP streams. Needs no privilege. */
+    /**
+     * Each node has its own loopback address, on which a TCP proxy in this JVM listens. Does not support loss,
+     * duplication, replay or reordering. Requires no privileges.
+     */
     PROXY,
-    /** The node itself drops what it would send or has received. Cuts only. Needs nothing; the quickest. */
+    /**
+     * Each node drops its own outgoing and incoming messages. Supports only cuts, but has no requirements and is the
+     * fastest mode.
+     */
     FILTER
 }

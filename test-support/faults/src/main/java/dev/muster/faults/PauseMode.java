@@ -1,12 +1,15 @@
 package dev.muster.faults;
 
-/** What a paused node still does. */
+/** How much of a node stops during a pause. */
 public enum PauseMode {
-    /** Nothing, as after SIGSTOP: on resume it handles the messages that wait, in order of arrival, then the late timers. */
+    /**
+     * The node is frozen, as by SIGSTOP. When it resumes, it handles the pending messages in order of arrival and then
+     * the overdue timers.
+     */
     STOP,
     /**
-     * Its timers fire, but what it sends is held before the wire and what arrives is held after it; on resume both are
-     * released in order: a node whose sends and arrivals wait in queues.
+     * The node's timers keep firing, but its outgoing and incoming messages are queued. When it resumes, both queues
+     * are released in order.
      */
     BLOCK
 }

@@ -8,35 +8,35 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * When the faults of a plan begin and end, for those who carry it out. Times are in ns and count from the instant at which
- * the plan starts. Not thread safe: whoever runs the plan owns it.
+ * Turns a {@link FaultPlan} into a sequence of begin and end steps for a runner to execute. Times are in nanoseconds
+ * since the start of the plan. Not thread safe.
  */
 public final class PlanSchedule {
     private final Deque<Step> remaining;
 
-    /** Which end of a fault. */
+    /** Whether a step begins or ends its fault. */
     public enum Moment {
-        /** It begins. */
+        /** The fault begins. */
         BEGIN,
-        /** It ends. A fault that takes no time, and one that lasts for ever, has no such moment. */
+        /** The fault ends. Instantaneous faults and faults that last forever have no such step. */
         END
     }
 
     /**
-     * A fault begins or ends.
+     * The beginning or the end of one fault.
      *
-     * @param index the place of the fault in the plan, from 0: what tells two equal ones apart
-     * @param fault which
-     * @param moment begin or end
+     * @param index the zero-based position of the fault in the plan, which distinguishes equal faults
+     * @param fault the fault
+     * @param moment whether the fault begins or ends
      */
     public record Step(int index, Fault fault, Moment moment) {
-        /** When it is due. */
+        /** Returns the time at which the step is due. */
         public long atNanos() {
             return moment == Moment.BEGIN ? fault.atNanos() : fault.endNanos();
         }
     }
 
-    /** All of {@code plan} is to come. */
+    /** Creates a schedule in which all steps of {@code plan} are pending. */
     public PlanSchedule(FaultPlan plan) {
         List<Step> steps = new ArrayList<>();
         for (int index = 0; index < plan.faults().size(); index++) {
@@ -50,15 +50,15 @@ public final class PlanSchedule {
         this.remaining = new ArrayDeque<>(steps);
     }
 
-    /** When the next step is due; empty when none is left. */
+    /** Returns the time at which the next step is due, or empty if no step remains. */
     public OptionalLong nextNanos() {
         Step next = remaining.peek();
         return next == null ? OptionalLong.empty() : OptionalLong.of(next.atNanos());
     }
 
     /**
-     * What is due at {@code nowNanos} and has not been handed out before: by time, and at one instant in the order of the
-     * plan, each fault's begin before its end.
+     * Removes and returns the steps that are due at or before {@code nowNanos}, ordered by time. Simultaneous steps
+     * keep the order of the plan, and a fault always begins before it ends.
      */
     public List<Step> due(long nowNanos) {
         List<Step> due = new ArrayList<>();

@@ -1,16 +1,20 @@
 package dev.muster.faults;
 
 /**
- * Some messages are held back, so that those behind them overtake.
+ * A fault that holds some messages back, so that later messages overtake them.
  *
- * @param probability that a message is, 0 to below 1
- * @param byNanos how long it is held, beside its delay; at least 0, below 2 to the 60th
+ * @param probability the probability that a message is held back, at least 0 and below 1
+ * @param byNanos the time for which it is held in addition to its delay, at least 0 and below 2<sup>60</sup>
  */
 public record Reordering(double probability, long byNanos) {
-    /** None is held back. */
+    /** No reordering. */
     public static final Reordering NONE = new Reordering(0, 0);
 
-    /** Checks both. */
+    /**
+     * Validates the arguments.
+     *
+     * @throws IllegalArgumentException if a value is out of range
+     */
     public Reordering {
         requireProbability("reordering", probability);
         if (byNanos < 0 || byNanos >= 1L << 60) {
@@ -18,7 +22,10 @@ public record Reordering(double probability, long byNanos) {
         }
     }
 
-    /** Here and not in {@link LinkFaults}, whose constants need those of this class: neither may wait for the other to be initialized. */
+    /**
+     * Declared here because the constants of {@link LinkFaults} depend on this class, and a dependency back would
+     * create a class initialization cycle.
+     */
     static void requireProbability(String name, double value) {
         if (!(value >= 0 && value < 1)) {
             throw new IllegalArgumentException(name + " must be at least 0 and below 1, was " + value);

@@ -7,8 +7,15 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Makes a failing plan small: by delta debugging (Zeller and Hildebrandt: Simplifying and Isolating Failure-Inducing
- * Input, 2002) over its faults, then by shorter durations, and again until neither helps. Each try is one run.
+ * Minimizes a failing {@link FaultPlan}, so that the cause of the failure is easier to see.
+ *
+ * <p>It removes faults by delta debugging (Zeller and Hildebrandt: Simplifying and Isolating Failure-Inducing Input,
+ * 2002), then shortens the remaining faults, and repeats until neither makes progress. Each distinct candidate plan
+ * costs one run.
+ *
+ * <pre>{@code
+ * FaultPlan minimal = Shrinking.of(plan, candidate -> !runTest(candidate), 200).plan();
+ * }</pre>
  */
 public final class Shrinking {
     private final Predicate<FaultPlan> fails;
@@ -17,12 +24,12 @@ public final class Shrinking {
     private FaultPlan smallest;
 
     /**
-     * What came out.
+     * The result of shrinking.
      *
-     * @param plan the smallest plan found that fails
-     * @param tries how many runs it took
-     * @param isMinimal whether every single fault of it is needed, and every duration to an eighth; otherwise the tries ran
-     *     out
+     * @param plan the smallest failing plan that was found
+     * @param tries the number of runs
+     * @param isMinimal true if every remaining fault is needed and every finite duration is within one eighth of its
+     *     minimum; false if the limit on runs was reached
      */
     public record Result(FaultPlan plan, int tries, boolean isMinimal) {}
 
@@ -33,11 +40,12 @@ public final class Shrinking {
     }
 
     /**
-     * Shrinks {@code failing}.
+     * Shrinks a failing plan. The predicate is called on the calling thread.
      *
-     * @param fails runs a plan, always the same way, and says whether it fails as {@code failing} does
-     * @param maxTries the most runs, at least 1
-     * @throws IllegalArgumentException when {@code failing} does not fail
+     * @param failing the plan to shrink
+     * @param fails runs a plan deterministically and returns whether it fails in the same way as {@code failing}
+     * @param maxTries the maximum number of runs, at least 1
+     * @throws IllegalArgumentException if {@code failing} does not fail
      */
     public static Result of(FaultPlan failing, Predicate<FaultPlan> fails, int maxTries) {
         Shrinking shrinking = new Shrinking(failing, fails, maxTries);
@@ -57,7 +65,10 @@ public final class Shrinking {
         } while (!smallest.equals(before) && !isExhausted());
     }
 
-    /** The algorithm ddmin: ever smaller parts of the plan, each alone, then all but each. */
+    /**
+     * Implements ddmin: splits the plan into ever smaller parts, and tries each part alone and then the plan without
+     * it.
+     */
     private void dropFaults() {
         if (tryShrinkTo(List.of())) {
             return;
@@ -103,7 +114,9 @@ public final class Shrinking {
         return (int) ((long) all.size() * part / partCount);
     }
 
-    /** By bisection, to an eighth. A fault that never ends is left as it is. */
+    /**
+     * Shortens each fault by bisection, to within one eighth of its duration. Faults that never end are left unchanged.
+     */
     private void shortenFaults() {
         for (int index = 0; index < smallest.faults().size(); index++) {
             if (!smallest.faults().get(index).isForever()) {
@@ -127,7 +140,9 @@ public final class Shrinking {
         }
     }
 
-    /** To a millisecond where there is one between the two, for the reader. */
+    /**
+     * Rounds down to a whole millisecond for readability, provided that the result stays strictly between the bounds.
+     */
     private static long roundToMillis(long nanos, long lowerBound, long upperBound) {
         long rounded = nanos - nanos % 1_000_000;
         return rounded > lowerBound && rounded < upperBound ? rounded : nanos;

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** Draws fault plans; see {@link FaultPlan#random(long, List, long, Set)}. */
+/** Generates random fault plans for swarm testing; see {@link FaultPlan#random(long, List, long, Set)}. */
 final class SwarmPlanGenerator {
     private static final int MAX_FAULTS_PER_KIND = 4;
     private static final long MILLI = 1_000_000;
@@ -25,7 +25,7 @@ final class SwarmPlanGenerator {
         this.durationNanos = durationNanos;
     }
 
-    /** Each kind is in with its own stream of chance, so that one kind less leaves the others as they were. */
+    /** Each kind of fault has its own random stream, so excluding one kind does not change the faults of the others. */
     FaultPlan generate(Set<FaultKind> kinds) {
         List<Fault> faults = new ArrayList<>();
         double density = nextDouble();
@@ -44,7 +44,7 @@ final class SwarmPlanGenerator {
         return new FaultPlan(faults);
     }
 
-    /** Among fewer, such a fault would cut nothing. */
+    /** With fewer nodes than this, a fault of the kind would cut no link. */
     private static int minNodesFor(FaultKind kind) {
         return kind == FaultKind.RING ? 4 : kind == FaultKind.BRIDGE ? 3 : 2;
     }
@@ -102,7 +102,7 @@ final class SwarmPlanGenerator {
         return new Reordering(probability, roundForDisplay((long) nextLogUniform(MILLI, 500.0 * MILLI)));
     }
 
-    /** From a second to a day, ahead or behind. */
+    /** Returns an offset between one second and one day, in either direction. */
     private long randomClockOffsetNanos() {
         long nanos = SECOND * Math.round(nextLogUniform(1, 86_400));
         return nextDouble() < 0.5 ? nanos : -nanos;
@@ -122,12 +122,12 @@ final class SwarmPlanGenerator {
         return Delay.between(MILLI, max).withTail(tail);
     }
 
-    /** Half of the time all links. */
+    /** Returns all links half of the time, and named links otherwise. */
     private Links randomLinks() {
         return nextDouble() < 0.5 ? Links.ALL : randomNamedLinks();
     }
 
-    /** One direction, all from one node, or all to one node. */
+    /** Returns one direction, all directions from one node, or all directions to one node. */
     private Links randomNamedLinks() {
         List<String> others = shuffledNames();
         List<String> single = List.of(others.remove(0));
@@ -138,7 +138,7 @@ final class SwarmPlanGenerator {
         };
     }
 
-    /** Two sides of any size, each at least 1. */
+    /** Splits the nodes into two non-empty sides at a random position. */
     private List<List<String>> splitRandomly(List<String> all) {
         int index = 1 + nextBelow(all.size() - 1);
         return List.of(all.subList(0, index), all.subList(index, all.size()));
@@ -158,7 +158,7 @@ final class SwarmPlanGenerator {
         return names.get(nextBelow(names.size()));
     }
 
-    /** Log-uniform: the small ones are as likely as the large. */
+    /** Samples a log-uniform value, so that every order of magnitude is equally likely. */
     private double nextLogUniform(double min, double max) {
         return min * StrictMath.pow(max / min, nextDouble());
     }
@@ -167,7 +167,7 @@ final class SwarmPlanGenerator {
         return Math.round(nextLogUniform(min, max) * 100) / 100.0;
     }
 
-    /** To a tenth of a millisecond, for the reader. */
+    /** Rounds down to a tenth of a millisecond to keep printed plans readable. */
     private static long roundForDisplay(long nanos) {
         return nanos - nanos % (MILLI / 10);
     }

@@ -1,6 +1,6 @@
 /**
- * Faults of nodes and of the links between them, as values: plans of them that are read, printed, drawn from a seed and
- * shrunk, and the seam to the networks on which they can be made to happen.
+ * Describes node and network faults as values. A {@link dev.muster.faults.FaultPlan} can be parsed, printed, generated
+ * from a seed and shrunk, and a {@link dev.muster.faults.FaultyNetwork} applies link faults to real processes.
  */
 @NullMarked
 package dev.muster.faults;

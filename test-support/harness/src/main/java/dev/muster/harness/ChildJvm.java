@@ -15,10 +15,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A JVM that this one has forked. Nothing is added to it: no flag, no thread. Thread safe.
+ * A JVM that this process has started. The harness adds no flags or threads to it. Thread safe.
  *
- * <p>It is to end when its input does ({@link #readParentLines}), or another line to this JVM. The kernel closes these when this
- * JVM dies, so nothing is left behind. One that stands still cannot notice that, and is killed by a {@link JvmDeathHook}.
+ * <p>The child is expected to exit when its standard input ({@link #readParentLines}) or another connection to this JVM
+ * closes. The kernel closes these when this JVM dies, so no process is left behind. A paused child cannot notice that,
+ * so a {@link JvmDeathHook} kills it instead.
  */
 public final class ChildJvm {
     private static final int FIRST_JAVA_WITH_NATIVE_ACCESS_WARNING = 24;
@@ -36,7 +37,10 @@ public final class ChildJvm {
         this.pauser = new ProcessPauser(process.pid());
     }
 
-    /** The command line for the Java of this JVM. What it writes to standard error goes to ours, unless that is changed. */
+    /**
+     * Returns a builder that runs a main class with the same Java installation as this JVM. The child inherits standard
+     * error unless the caller redirects it.
+     */
     public static ProcessBuilder processBuilder(
             List<String> flags, String classPath, String mainClass, List<String> arguments) {
         List<String> line = new ArrayList<>();
@@ -47,7 +51,10 @@ public final class ChildJvm {
         return new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT);
     }
 
-    /** The flags of a node that shares its machine with others: a quick start counts more than peak speed. */
+    /**
+     * Returns the JVM flags for a node that shares its machine with others. They favor a fast start over peak
+     * throughput.
+     */
     public static List<String> smallNodeFlags() {
         List<String> flags = new ArrayList<>(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"));
         if (Runtime.version().feature() >= FIRST_JAVA_WITH_NATIVE_ACCESS_WARNING) {
@@ -56,7 +63,11 @@ public final class ChildJvm {
         return flags;
     }
 
-    /** Forks it; messages and threads call it {@code name}. Takes {@code output} over, also if this fails. */
+    /**
+     * Starts the child. It takes ownership of {@code output}, and closes it if the start fails.
+     *
+     * @param name the name to use in messages and thread names
+     */
     public static ChildJvm start(String name, ProcessBuilder command, JvmOutputReader output) throws IOException {
         try {
             ChildJvm jvm = new ChildJvm(name, command.start(), output);
@@ -69,42 +80,50 @@ public final class ChildJvm {
         }
     }
 
-    /** For the forked JVM: takes each line that is {@linkplain #sendLine said} to it, until it is asked to end or its parent is gone. */
+    /**
+     * Called in the child. Passes each line from {@link #sendLine} to the handler, and returns when the parent requests
+     * a stop or dies.
+     */
     public static void readParentLines(Consumer<String> lineHandler) {
         try (BufferedReader parent = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
             parent.lines().forEach(lineHandler);
         } catch (IOException | UncheckedIOException broken) {
-            // A broken pipe says the same as its end.
+            // A broken pipe is equivalent to the end of the input.
         }
     }
 
-    /** The name given at the start. */
     public String name() {
         return name;
     }
 
-    /** The process, to ask for its id, state and exit code. It is ended by the methods here. */
+    /** Returns the process, for reading its id, state and exit code. Use the methods of this class to stop it. */
     public Process process() {
         return process;
     }
 
-    /** Runs {@code action}, in some thread, once it has ended; at once if it has. */
+    /** Runs {@code action} on an unspecified thread when the child exits, or immediately if it already has. */
     public void onExit(Runnable action) {
         CompletableFuture<Void> unused = process.onExit().thenRun(action);
     }
 
-    /** Writes a line to its input; fails if it has ended, or was asked to. */
+    /** Writes a line to the child's standard input. Fails if the child has exited or a stop was requested. */
     public void sendLine(String line) throws IOException {
         process.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
         process.getOutputStream().flush();
     }
 
-    /** What holds it still, as a long garbage collection does. It can be killed meanwhile. */
+    /**
+     * Returns the object that pauses and resumes the child, to simulate a long garbage collection. A paused child can
+     * still be killed.
+     */
     public ProcessPauser pauser() {
         return pauser;
     }
 
-    /** Has it killed when this JVM dies, for one that a debugger may hold; kills it now if that cannot be arranged. */
+    /**
+     * Arranges for the child to be killed when this JVM dies, which is needed if a debugger may suspend it. If that
+     * cannot be arranged, it kills the child immediately and throws.
+     */
     public void killOnParentDeath() throws IOException {
         try {
             onExit(ProcessPauser.killOnJvmDeath(process.pid())::close);
@@ -114,16 +133,20 @@ public final class ChildJvm {
         }
     }
 
-    /** Closes its input; see {@link #awaitExitOrKill}. */
+    /** Asks the child to exit by closing its standard input, without waiting; see {@link #awaitExitOrKill}. */
     public void requestStop() {
         try {
             process.getOutputStream().close();
         } catch (IOException alreadyExited) {
-            // It has ended already.
+            // The child has already exited.
         }
     }
 
-    /** Waits for its end, and kills it if that takes longer or this thread is interrupted; whether it ended without. */
+    /**
+     * Waits for the child to exit, and kills it if the timeout expires or this thread is interrupted.
+     *
+     * @return whether the child exited without being killed
+     */
     public boolean awaitExitOrKill(Duration timeout) {
         try {
             return process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS);
@@ -135,12 +158,18 @@ public final class ChildJvm {
         }
     }
 
-    /** Sends SIGKILL and does not wait. What it has written is still read, while {@link Process#destroyForcibly} closes its output. */
+    /**
+     * Sends SIGKILL and returns immediately. Unlike {@link Process#destroyForcibly}, it leaves the output open, so the
+     * remaining lines are still read.
+     */
     public void killWithoutWaiting() {
         process.toHandle().destroyForcibly();
     }
 
-    /** Kills it, as {@code kill -9} does, and waits until it is gone and its output read, also in a thread that was interrupted before. */
+    /**
+     * Kills the child, like {@code kill -9}, and waits until it has exited and its output has been read. It waits even
+     * if this thread was already interrupted.
+     */
     public void kill() {
         boolean wasInterrupted = Thread.interrupted();
         killWithoutWaiting();
@@ -151,7 +180,7 @@ public final class ChildJvm {
             output.awaitEnd(name);
             pauser.clearPausedState();
         } catch (InterruptedException interruptedAgain) {
-            wasInterrupted = true; // the process has its signal; only the wait is cut short
+            wasInterrupted = true; // The signal has been sent, so only the wait is cut short.
         } finally {
             if (wasInterrupted) {
                 Thread.currentThread().interrupt();

@@ -15,16 +15,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Reads what one JVM writes, as fast as it comes, in a thread of its own, which hands on each line and then the end. Who takes
- * them must not wait, or the JVM does.
+ * Reads the standard output of a child JVM on a dedicated thread, and calls back for each line and at the end of the
+ * stream. The callbacks must not block, because the child blocks once the pipe is full.
  *
- * <p>A log that cannot be written ends in one message; the JVM is read on, since it would stand still otherwise.
+ * <p>If the log file cannot be written, the reader prints one error and continues without the log, so that the child
+ * does not block.
  */
 public final class JvmOutputReader {
-    /** The longest line that is logged; a longer one is broken. */
+    /** When output is logged, longer lines are split at this length. */
     public static final int MAX_LINE_BYTES = 16 * 1024;
 
-    /** How long the last lines of a JVM that is gone may take. */
+    /** How long to wait for the remaining output of a child that has exited. */
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(2);
 
     private final int maxLineBytes;
@@ -40,12 +41,12 @@ public final class JvmOutputReader {
         this.onEnd = onEnd;
     }
 
-    /** For a JVM that answers in lines: each is handed on whole, however long. */
+    /** Creates a reader for a child that speaks a line protocol. Each line is delivered whole, however long it is. */
     public static JvmOutputReader unlogged(Consumer<String> onLine, Runnable onEnd) {
         return new JvmOutputReader(OutputStream.nullOutputStream(), Integer.MAX_VALUE, onLine, onEnd);
     }
 
-    /** For a JVM that may write anything: each line is also appended to {@code log}. */
+    /** Creates a reader for arbitrary output, which also appends each line to the file {@code log}. */
     public static JvmOutputReader loggedTo(Path log, Consumer<String> onLine, Runnable onEnd) throws IOException {
         OutputStream file = Files.newOutputStream(log, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         return new JvmOutputReader(file, MAX_LINE_BYTES, onLine, onEnd);
@@ -72,7 +73,7 @@ public final class JvmOutputReader {
                 emitLine(name, line);
             }
         } catch (IOException closed) {
-            // the process is gone, and its pipe with it
+            // The process has exited and its pipe is closed.
         } finally {
             close();
         }
@@ -82,7 +83,7 @@ public final class JvmOutputReader {
         onLine.accept(line.toString(StandardCharsets.UTF_8).stripTrailing());
         line.write('\n');
         try {
-            line.writeTo(log); // unbuffered: the line is in the file when this returns
+            line.writeTo(log); // The stream is unbuffered, so the line is in the file when this returns.
         } catch (IOException failure) {
             System.err.println("Failed to write the log of " + name + "; further output is not logged: " + failure);
             closeLog();
@@ -105,7 +106,7 @@ public final class JvmOutputReader {
         ended.countDown();
     }
 
-    /** Waits until all output of a JVM that has ended is read, but not for long. */
+    /** Waits briefly until all output of an exited child has been read. */
     void awaitEnd(String name) throws InterruptedException {
         if (!ended.await(DRAIN_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
             System.err.println("The output of " + name

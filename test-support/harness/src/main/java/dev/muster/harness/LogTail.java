@@ -8,11 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 
-/** The last lines of a log file. */
+/** Reads the end of a log file, for use in failure messages. */
 public final class LogTail {
     private LogTail() {}
 
-    /** At most {@code maxLines} lines, joined; a file that cannot be read gives a line that says so. */
+    /**
+     * Returns the last lines, joined by newlines. If the file cannot be read, the result contains the error instead.
+     */
     public static String readLastLines(Path logFile, int maxLines) {
         ArrayDeque<String> tail = new ArrayDeque<>();
         try (BufferedReader reader =

@@ -16,11 +16,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds one process still by SIGSTOP, as a long garbage collection or a suspended virtual machine does, and lets it go on
- * by SIGCONT. Thread safe.
+ * Pauses a process with SIGSTOP and resumes it with SIGCONT, to simulate a long garbage collection or a suspended
+ * virtual machine. Thread safe.
  *
- * <p>The kernel goes on to accept connections and bytes for a stopped process until its buffers are full. A process that
- * is stopped when this JVM dies is killed: it could not notice by itself.
+ * <p>The kernel keeps accepting connections and data for a paused process until its buffers are full. A process that is
+ * paused when this JVM dies is killed, because it cannot notice the death itself.
  */
 public final class ProcessPauser {
     private static final Path PROC = Path.of("/proc");
@@ -36,7 +36,10 @@ public final class ProcessPauser {
         this.pid = pid;
     }
 
-    /** Whether this system shows that threads stand still. Where not, the signals are sent and nothing is waited for. */
+    /**
+     * Returns whether this system exposes thread states in {@code /proc}. If it does not, signals are sent without
+     * waiting for their effect.
+     */
     public static boolean canObserveThreadStates() {
         return Files.isDirectory(PROC.resolve("self/task"));
     }
@@ -45,12 +48,11 @@ public final class ProcessPauser {
         return JvmDeathHook.register("kill -KILL \"$1\"", Long.toString(pid));
     }
 
-    /** Whether the process is being held. */
     public boolean isPaused() {
         return isPaused;
     }
 
-    /** Stops the process and waits until every thread of it stands. Does nothing if it is stopped already. */
+    /** Pauses the process and waits until all of its threads have stopped. Does nothing if it is already paused. */
     public synchronized void pause() throws IOException, InterruptedException {
         if (isPaused) {
             return;
@@ -66,7 +68,7 @@ public final class ProcessPauser {
         awaitTransition("pause", () -> readThreadStates().chars().allMatch(state -> state == STOPPED));
     }
 
-    /** Lets the process go on and waits until it does. Does nothing if it is not stopped. */
+    /** Resumes the process and waits until its threads are running. Does nothing if it is not paused. */
     public synchronized void resume() throws IOException, InterruptedException {
         if (!isPaused) {
             return;
@@ -76,7 +78,7 @@ public final class ProcessPauser {
         clearPausedState();
     }
 
-    /** The process is gone: there is nothing to hold any more. */
+    /** Marks the process as not paused and cancels the kill hook, after it has resumed or exited. */
     synchronized void clearPausedState() {
         isPaused = false;
         if (deathHook != null) {
@@ -93,7 +95,7 @@ public final class ProcessPauser {
         }
     }
 
-    /** The states of its threads, one letter each; a thread that ends meanwhile is left out. */
+    /** Returns one state letter per thread of the process, skipping threads that exit during the scan. */
     private String readThreadStates() {
         StringBuilder states = new StringBuilder();
         try (DirectoryStream<Path> threads = Files.newDirectoryStream(PROC.resolve(pid + "/task"))) {
@@ -106,7 +108,7 @@ public final class ProcessPauser {
         return states.toString();
     }
 
-    /** The letter behind the command, which is in parentheses and may contain any character. */
+    /** The state letter follows the command name, which is in parentheses and may contain any character. */
     private static Optional<Character> readThreadState(Path thread) {
         try {
             String stat = Files.readString(thread.resolve("stat"), StandardCharsets.ISO_8859_1);

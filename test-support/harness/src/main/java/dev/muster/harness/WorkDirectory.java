@@ -6,14 +6,14 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** A folder in which forked JVMs keep their files. Closing it deletes it. */
+/** A directory for the files of child JVMs, which is deleted when it is closed. */
 public record WorkDirectory(Path path) implements AutoCloseable {
-    /** A new one among the temporary files. */
+    /** Creates a directory under the system's temporary directory. */
     public static WorkDirectory createTemporary(String prefix) throws IOException {
         return new WorkDirectory(Files.createTempDirectory(prefix));
     }
 
-    /** Deletes a folder with all that is in it, if it is there. */
+    /** Deletes a directory and all of its contents, if it exists. */
     public static void deleteRecursively(Path directory) throws IOException {
         if (Files.exists(directory)) {
             try (Stream<Path> paths = Files.walk(directory)) {

@@ -1,4 +1,6 @@
-/** Forks JVMs, signals them and ends them, for the test kit, the benchmarks and the demo; not an API for programs. */
+/**
+ * Starts, pauses and stops child JVMs for the test kit, the benchmarks and the demo. It is not an API for applications.
+ */
 @NullMarked
 package dev.muster.harness;
 

@@ -5,16 +5,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Coverage marks: the rare things a simulation is there to provoke, such as a refutation, counted when they happen. A
- * suite of runs that never hits one tests less than it says, so whoever owns it fails when something is {@link
- * #namesNeverHit}. Not thread safe.
+ * Counts the rare events that a simulation is meant to provoke, such as a refutation. A suite of runs that never
+ * triggers one of them covers less than it claims, so tests should fail unless {@link #namesNeverHit} is empty. Not
+ * thread safe.
  */
 public final class CoverageCounters {
     private final Map<String, Long> hits = new LinkedHashMap<>();
 
     private CoverageCounters() {}
 
-    /** Marks of these names, none hit; names must differ. */
+    /** Creates a counter with the value 0 for each name. The names must be distinct. */
     public static CoverageCounters of(String... names) {
         CoverageCounters coverage = new CoverageCounters();
         for (String name : names) {
@@ -25,12 +25,12 @@ public final class CoverageCounters {
         return coverage;
     }
 
-    /** It happened. Fails for a name that is not among these marks. */
+    /** Counts one occurrence of the event. Throws if the name was not declared. */
     public void increment(String name) {
         add(name, 1);
     }
 
-    /** How often it happened. Fails for a name that is not among these marks. */
+    /** Returns how often the event occurred. Throws if the name was not declared. */
     public long count(String name) {
         Long count = hits.get(name);
         if (count == null) {
@@ -40,12 +40,12 @@ public final class CoverageCounters {
         return count;
     }
 
-    /** Adds the hits of another run; its names must be among these. */
+    /** Adds the counts of another run, whose names must all be declared here. */
     public void addAll(CoverageCounters other) {
         other.hits.forEach(this::add);
     }
 
-    /** The marks that were never hit, in the order in which they were named. */
+    /** Returns the names of the events that never occurred, in declaration order. */
     public List<String> namesNeverHit() {
         return hits.entrySet().stream()
                 .filter(entry -> entry.getValue() == 0)
@@ -57,7 +57,7 @@ public final class CoverageCounters {
         hits.put(name, count(name) + amount);
     }
 
-    /** One mark a line, with its hits. */
+    /** Returns one line per counter, with its name and value. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder();

@@ -3,8 +3,8 @@ package dev.muster.simulation;
 import java.util.Arrays;
 
 /**
- * Events in order of time and then of asking: a heap with four children a node, its keys in arrays of their own, since a
- * queue of objects spends its time on cache misses in comparisons.
+ * A 4-ary min-heap of events, ordered by due time and then by insertion order. The keys are kept in separate arrays,
+ * because comparing event objects would spend most of the time on cache misses.
  */
 final class EventHeap {
     private static final int ARITY = 4;
@@ -18,7 +18,7 @@ final class EventHeap {
         return size == 0;
     }
 
-    /** When the next is due; only when there is one. */
+    /** Returns the due time of the next event. The heap must not be empty. */
     long nextNanos() {
         return times[0];
     }
@@ -32,7 +32,7 @@ final class EventHeap {
         siftUp(size++, event);
     }
 
-    /** Takes the next; only when there is one. */
+    /** Removes and returns the next event. The heap must not be empty. */
     ScheduledEvent remove() {
         ScheduledEvent first = events[0];
         ScheduledEvent last = events[--size];

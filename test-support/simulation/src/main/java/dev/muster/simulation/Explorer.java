@@ -8,36 +8,40 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Takes every order of the steps of a world, depth first, and goes on from each state once. A world says that something is wrong by throwing.
+ * A small model checker. It tries every ordering of a model's steps depth first and expands each state once. A model
+ * reports a violation by throwing an exception.
  *
- * @param <S> the steps
+ * @param <S> the type of a step
  */
 public final class Explorer<S> {
-    /** What is explored. */
+    /** A mutable state of the model. */
     public interface State<S> {
-        /** What can happen next. Asked once for each state that is gone on from. */
+        /** Returns the steps that are possible in this state. Called once each time a state is expanded. */
         List<S> enabledSteps();
 
-        /** Lets it happen. */
+        /** Changes this state by executing the step. */
         void apply(S step);
 
-        /** One that changes by itself. */
+        /** Returns a copy that can be changed independently of this state. */
         State<S> copy();
 
-        /** Equal for states with the same future, but for their {@link #budget}. */
+        /** Returns a hash that is equal for states that behave the same from now on, ignoring their {@link #budget}. */
         StateDigest.Value digest();
 
-        /** How many disturbances are left. A state is gone on from again if it is reached with more. */
+        /**
+         * Returns how many more faults may be injected. A visited state is expanded again if it is reached with a
+         * larger budget.
+         */
         default int budget() {
             return 0;
         }
     }
 
     /**
-     * What came of it.
+     * The result of an exploration.
      *
-     * @param violation what was broken first, or empty
-     * @param schedule what led there
+     * @param violation the first violation, or an empty string if there was none
+     * @param schedule the steps that led to the violation
      */
     public record Result<S>(int states, String violation, List<S> schedule) {}
 
@@ -49,7 +53,10 @@ public final class Explorer<S> {
 
     private Explorer() {}
 
-    /** Explores all that follows from {@code start}, which it changes, but no more than so many states. */
+    /**
+     * Explores the states reachable from {@code start}, and stops after {@code maxStates} states. Modifies
+     * {@code start}.
+     */
     public static <S> Result<S> explore(State<S> start, int maxStates) {
         Explorer<S> explorer = new Explorer<>();
         try {

@@ -16,22 +16,28 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A plan that is being carried out: what is on at the moment, and what that makes of the network. */
+/**
+ * Executes a fault plan on a virtual network. It tracks the active faults and applies their combined effect to the
+ * links and nodes.
+ */
 public final class FaultPlanExecutor {
-    /** From which random plans are drawn. It stays as it is, so that a seed keeps its plan. */
+    /**
+     * The kinds of faults that random plans contain. Do not change this set, because existing seeds would then produce
+     * different plans.
+     */
     public static final Set<FaultKind> RANDOM_FAULT_KINDS =
             Collections.unmodifiableSet(EnumSet.range(FaultKind.CRASH, FaultKind.JITTER));
 
-    /** What a plan needs of those who run the nodes. */
+    /** Callbacks to the simulation that owns the nodes. */
     @FunctionalInterface
     public interface NodeLifecycleHooks {
-        /** The node at {@code name}, which has crashed, starts again: make its new core and start it in the network. */
+        /** Restarts a crashed node. The implementation must create a new state machine and start it in the network. */
         void restart(String name);
 
-        /** The fault has just begun; a crashed node is gone by now. */
+        /** Called after a fault has started. For a crash, the node has already terminated. */
         default void onFaultStarted(Fault fault) {}
 
-        /** The fault has just ended; a node that was crashed runs again. */
+        /** Called after a fault has ended. For a crash, the node is already running again. */
         default void onFaultEnded(Fault fault) {}
     }
 
@@ -42,7 +48,7 @@ public final class FaultPlanExecutor {
     private final List<ScheduledFault> scheduledFaults = new ArrayList<>();
     private SortedSet<Direction> overriddenLinks = new TreeSet<>();
 
-    /** One fault, and what it is while it is on. */
+    /** A fault of the plan, with the state needed to undo it while it is active. */
     private static final class ScheduledFault {
         final Fault fault;
 
@@ -65,9 +71,10 @@ public final class FaultPlanExecutor {
     }
 
     /**
-     * This plan, if a virtual network can do all of it.
+     * Checks that a virtual network can simulate every fault in the plan.
      *
-     * @throws IllegalArgumentException if not: says what, and why
+     * @return the same plan
+     * @throws IllegalArgumentException if a fault is not supported; the message names the fault and the reason
      */
     public static FaultPlan requireSupported(FaultPlan plan) {
         for (Fault fault : plan.faults()) {
@@ -79,7 +86,7 @@ public final class FaultPlanExecutor {
         return plan;
     }
 
-    /** What faults of this kind need and a virtual network has not. */
+    /** Returns the feature that this kind of fault needs and the virtual network lacks, if any. */
     private static Optional<String> findMissingCapability(FaultKind kind) {
         return switch (kind) {
             case RESET -> Optional.of("connections");
@@ -92,11 +99,14 @@ public final class FaultPlanExecutor {
     }
 
     /**
-     * Lets the faults of {@code plan} happen in {@code network}, counted from now. Until the last has ended, the plan sets
-     * the network's faults and jitter: it starts from those that hold now, and later faults override earlier ones. Faults
-     * that overlap end one by one: a node that two faults crash starts again when the second ends.
+     * Schedules the faults of {@code plan} in {@code network}, with times relative to now.
      *
-     * @throws IllegalArgumentException if {@link #requireSupported} refuses it; then nothing happens
+     * <p>Until the last fault has ended, the plan controls the network's link faults and timer jitter. The current
+     * values are the baseline, and later faults override earlier ones. Overlapping faults end independently, so a node
+     * that is crashed by two faults restarts when the second one ends.
+     *
+     * @throws IllegalArgumentException if {@link #requireSupported} rejects the plan, in which case nothing is
+     *     scheduled
      */
     public static void schedulePlan(FaultPlan plan, VirtualNetwork<?> network, NodeLifecycleHooks nodeLifecycleHooks) {
         new FaultPlanExecutor(
@@ -173,7 +183,7 @@ public final class FaultPlanExecutor {
         }
     }
 
-    /** A slow host makes its next run slow too. */
+    /** Restarts a node. Slowness belongs to the host, so it also applies to the new process. */
     private void restart(String name) {
         nodeLifecycleHooks.restart(name);
         reapplySlowness(name);

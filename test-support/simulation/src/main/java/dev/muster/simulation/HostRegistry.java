@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Every host that was ever named, in the order in which it was. */
+/** The hosts of a virtual network, in creation order. A host is created when its name is first used. */
 final class HostRegistry<M> {
     private final long linkSeed;
     private final long timingSeed;
@@ -35,14 +35,14 @@ final class HostRegistry<M> {
         return found;
     }
 
-    /** What runs at {@code name}, or null. */
+    /** Returns the process running on the host, or null if there is none. */
     @Nullable
     VirtualProcess<M> findProcess(String name) {
         VirtualHost<M> host = byName.get(name);
         return host == null ? null : host.process;
     }
 
-    /** What runs at {@code name}; fails when nothing does. */
+    /** Returns the process running on the host, and throws if there is none. */
     VirtualProcess<M> requireProcess(String name) {
         VirtualProcess<M> process = findProcess(name);
         if (process == null) {
@@ -51,7 +51,7 @@ final class HostRegistry<M> {
         return process;
     }
 
-    /** The names at which something runs, sorted. */
+    /** Returns the sorted names of the hosts that have a running process. */
     List<String> runningHostNames() {
         List<String> names = new ArrayList<>();
         for (VirtualHost<M> host : inOrder) {

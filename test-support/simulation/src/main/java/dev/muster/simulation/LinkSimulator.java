@@ -8,9 +8,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What happens to messages between their sender and the instant at which they arrive. */
+/**
+ * Applies link faults to messages in transit: bandwidth limits, loss, corruption, delay, reordering, duplication and
+ * replay.
+ */
 final class LinkSimulator<M> {
-    /** Messages recorded for replay; the oldest is forgotten. */
+    /** The number of recent messages that are kept for replay faults. The oldest is overwritten first. */
     static final int REPLAY_BUFFER_SIZE = 1024;
 
     private final VirtualNetwork<M> network;
@@ -88,7 +91,7 @@ final class LinkSimulator<M> {
         }
     }
 
-    /** The time until the message has passed the bottleneck, or -1 when it found the queue full. */
+    /** Returns the time until the message has passed the bandwidth limit, or -1 if the link's queue is full. */
     private long enqueueForBandwidth(VirtualHost.OutboundLink outboundLink, Bandwidth bandwidth, M message) {
         long bytes = network.sizeOf(message);
         long waitNanos = Math.max(0, outboundLink.freeAtNanos - network.nowNanos());
@@ -115,7 +118,7 @@ final class LinkSimulator<M> {
         }
     }
 
-    /** What applies from one host to another, when it is not what applies to all. */
+    /** Overrides the default faults for one direction. Null removes the override. */
     void setFaults(VirtualHost<M> from, VirtualHost<M> to, @Nullable LinkFaults linkFaults) {
         from.getOrCreateLink(to).faults = linkFaults;
     }

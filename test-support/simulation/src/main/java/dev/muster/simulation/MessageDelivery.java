@@ -2,7 +2,10 @@ package dev.muster.simulation;
 
 import dev.muster.faults.Chance;
 
-/** One copy of a message on its way to one run of a node. */
+/**
+ * The delivery of one copy of a message to a specific process. If the process has crashed or restarted in the meantime,
+ * the message is dropped.
+ */
 final class MessageDelivery<M> extends ProcessTask<M> {
     private final VirtualHost<M> from;
     private final M message;

@@ -1,17 +1,17 @@
 package dev.muster.simulation;
 
-/** Why a message did not arrive. */
+/** The reason why the virtual network dropped a message. */
 public enum MessageDropReason {
-    /** Lost on the wire. */
+    /** The link lost the message. */
     LOST,
-    /** Bits of it had changed, and its checksum told. */
+    /** The message was corrupted, so its checksum would have failed. */
     CORRUPT,
-    /** Its direction was cut when it would have arrived. */
+    /** The link was cut in this direction when the message was due to arrive. */
     CUT,
-    /** The queue before the wire was full: bandwidth, or a blocked sender. */
+    /** The send queue was full, because of a bandwidth limit or a blocked sender. */
     QUEUE_FULL,
-    /** The addressee was paused or slow, and its inbox full. */
+    /** The recipient was paused or slow, and its inbox was full. */
     INBOX_FULL,
-    /** Nobody ran at the address, or the run it was for had ended, or the sender had. */
+    /** No process was running at the destination, the recipient had terminated, or the sender had terminated. */
     NO_NODE
 }

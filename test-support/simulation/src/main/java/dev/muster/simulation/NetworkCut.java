@@ -5,11 +5,11 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
 
-/** Some directions in which nothing arrives, from when it is made until it is healed. Cuts may overlap. */
+/** A set of link directions that drop all messages until the cut is healed. Cuts may overlap. */
 public final class NetworkCut {
     private final List<OutboundCut> outboundCuts = new ArrayList<>();
 
-    /** All directions of one cut that begin at one host. */
+    /** The directions of a cut that start at the same host. */
     static final class OutboundCut {
         private final VirtualHost<?> from;
         private final BitSet to;
@@ -26,7 +26,7 @@ public final class NetworkCut {
 
     NetworkCut() {}
 
-    /** Everything from each of these to each of those. */
+    /** Cuts the direction from every host in {@code from} to every host in {@code to}. */
     <M> void add(Collection<VirtualHost<M>> from, Collection<VirtualHost<M>> to) {
         BitSet indices = new BitSet();
         to.forEach(host -> indices.set(host.index));

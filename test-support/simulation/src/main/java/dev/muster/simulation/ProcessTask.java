@@ -1,6 +1,6 @@
 package dev.muster.simulation;
 
-/** An event that takes a node's attention: it waits while the node is paused or slow. */
+/** An event that a process must handle: a message or a timer. It is queued while the process is paused or slow. */
 abstract class ProcessTask<M> extends ScheduledEvent {
     final VirtualProcess<M> process;
 
@@ -8,9 +8,9 @@ abstract class ProcessTask<M> extends ScheduledEvent {
         this.process = process;
     }
 
-    /** What it stands for in the trace. */
+    /** Returns the value that this task contributes to the trace hash. */
     abstract long contentHash();
 
-    /** The node handles it now. */
+    /** Runs the process's handler for this task. */
     abstract void execute();
 }

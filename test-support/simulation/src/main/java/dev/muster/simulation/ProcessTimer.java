@@ -1,12 +1,12 @@
 package dev.muster.simulation;
 
-/** A timer of one run of a node, for once or again and again. */
+/** A one-shot or periodic timer that belongs to a process. */
 final class ProcessTimer<M> extends ProcessTask<M> implements VirtualTimer {
     private final Runnable action;
     private final long periodNanos;
     private boolean isPending = true;
 
-    /** With a period of 0 for once. */
+    /** Creates a timer. A period of 0 makes it a one-shot timer. */
     ProcessTimer(VirtualProcess<M> process, Runnable action, long periodNanos) {
         super(process);
         this.action = action;

@@ -2,22 +2,22 @@ package dev.muster.simulation;
 
 import org.jspecify.annotations.Nullable;
 
-/** One thing that is due at an instant. */
+/** An event that fires at a point in virtual time. */
 abstract class ScheduledEvent {
-    /** When it is due; set by the agenda. */
+    /** The due time, set by the event queue. */
     long atNanos;
 
-    /** Its place among all that was ever put on the agenda; set by the agenda. */
+    /** The insertion order, which breaks ties between events with the same due time. Set by the event queue. */
     long sequence;
 
-    /** The next in the same slot of the agenda. */
+    /** The next event in the same slot of the timing wheel. */
     @Nullable
     ScheduledEvent nextInSlot;
 
-    /** It is due now. */
+    /** Called when virtual time reaches the due time. */
     abstract void fire();
 
-    /** Whether it was due before {@code other}. */
+    /** Compares by due time and then by insertion order. */
     final boolean isBefore(ScheduledEvent other) {
         return atNanos != other.atNanos ? atNanos < other.atNanos : sequence < other.sequence;
     }

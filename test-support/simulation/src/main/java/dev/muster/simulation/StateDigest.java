@@ -1,20 +1,23 @@
 package dev.muster.simulation;
 
-/** 128 bits that stand for a state: two states that share them by chance are a matter of 10<sup>-24</sup> here. */
+/**
+ * A 128-bit hash of a state, used to recognize states that were already explored. At the sizes explored here, the
+ * probability of a collision is about 10<sup>-24</sup>.
+ */
 public final class StateDigest {
     private long high = 0x9e3779b97f4a7c15L;
     private long low = 0xc2b2ae3d27d4eb4fL;
 
-    /** The bits. */
+    /** A finished hash value. */
     public record Value(long high, long low) {}
 
-    /** Adds a part of the state. What matters is also the order. */
+    /** Adds a value to the hash. The order of the calls matters. */
     public void add(long value) {
         high = mix(high ^ value) + 0x165667b19e3779f9L;
         low = mix(low + Long.rotateLeft(value, 23) * 0x9fb21c651e98df25L);
     }
 
-    /** All that was added so far. */
+    /** Returns the hash of the values added so far. */
     public Value value() {
         return new Value(mix(high ^ low), mix(low + high));
     }

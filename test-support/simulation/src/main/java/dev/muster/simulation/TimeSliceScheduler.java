@@ -3,7 +3,10 @@ package dev.muster.simulation;
 import dev.muster.faults.Chance;
 import dev.muster.faults.Slowness;
 
-/** The slices of time in which a slow node runs, and what it is busy with in them. */
+/**
+ * Simulates a slow process. The process runs only during short time slices with random gaps between them, and each task
+ * takes a fixed time.
+ */
 final class TimeSliceScheduler<M> {
     private final VirtualProcess<M> process;
     private final VirtualNetwork<M> network;
@@ -14,7 +17,7 @@ final class TimeSliceScheduler<M> {
     private long busyUntilNanos;
     private boolean isNextTaskScheduled;
 
-    /** The first slice begins after a gap. */
+    /** Schedules the first slice to start after a gap. */
     TimeSliceScheduler(VirtualProcess<M> process, Slowness slowness) {
         this.process = process;
         this.network = process.network;
@@ -28,7 +31,10 @@ final class TimeSliceScheduler<M> {
         return slowness.inboxCapacity();
     }
 
-    /** Something waits: handles one thing, if the node is in a slice and idle, and comes back for the others. */
+    /**
+     * Handles one queued task if the process is idle and the task fits into the current slice, and schedules itself
+     * again if more tasks are queued.
+     */
     void processNextTask() {
         if (isNextTaskScheduled || process.isStopped()) {
             return;

@@ -4,16 +4,18 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is due, in order of time and then of asking. With ten thousand nodes a single heap costs more than all else, so
- * only what is due within a millisecond is kept in one. The next four seconds are a wheel of unordered lists (Varghese and
- * Lauck: Hashed and Hierarchical Timing Wheels, 1987, scheme 4), and what is later waits in a second heap.
+ * The queue of pending events, ordered by due time and then by insertion order.
+ *
+ * <p>With ten thousand nodes, a single heap would dominate the cost of the simulation, so only the events of the
+ * current tick (about a millisecond) are kept in the near heap. The next four seconds are a timing wheel of unordered
+ * lists (Varghese and Lauck: Hashed and Hierarchical Timing Wheels, 1987, scheme 4). Later events wait in the far heap.
  *
  * <pre>
  *   near heap: tick &lt;= current | wheel: current &lt; tick &lt; current + SLOTS | far heap: the rest
  * </pre>
  */
 final class VirtualEventQueue {
-    /** A tick is 2 to the 20th nanoseconds, about a millisecond. */
+    /** A tick is 2^20 nanoseconds, about a millisecond. */
     private static final int TICK_BITS = 20;
 
     private static final int SLOTS = 4096;
@@ -29,20 +31,20 @@ final class VirtualEventQueue {
         return near.isEmpty() && occupiedSlots.isEmpty() && far.isEmpty();
     }
 
-    /** When the next is due; only when there is one. */
+    /** Returns the due time of the next event. The queue must not be empty. */
     long nextNanos() {
         advanceToNextEvent();
         return near.nextNanos();
     }
 
-    /** Adds what is due at {@code atNanos}, which is not before the last that was removed. */
+    /** Schedules an event. {@code atNanos} must not be earlier than the due time of the last removed event. */
     void add(long atNanos, ScheduledEvent event) {
         event.atNanos = atNanos;
         event.sequence = nextSequence++;
         insert(event);
     }
 
-    /** Takes the next; only when there is one. */
+    /** Removes and returns the next event. The queue must not be empty. */
     ScheduledEvent remove() {
         advanceToNextEvent();
         return near.remove();
@@ -62,7 +64,7 @@ final class VirtualEventQueue {
         }
     }
 
-    /** Moves on to the next tick that has events, when the current one has no more. */
+    /** If the near heap is empty, moves to the next tick that has events and refills the heap. */
     private void advanceToNextEvent() {
         if (!near.isEmpty()) {
             return;

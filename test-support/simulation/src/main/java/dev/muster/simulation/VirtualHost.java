@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A name in the network, with or without a node that runs there, and its side of the links to others. */
+/**
+ * A named host in the virtual network. It holds the process that currently runs there, if any, and the state of its
+ * outbound links.
+ */
 final class VirtualHost<M> {
     final String name;
     final int index;
@@ -22,12 +25,12 @@ final class VirtualHost<M> {
     private @Nullable List<NetworkCut.OutboundCut> cuts;
     private @Nullable Map<String, OutboundLink> links;
 
-    /** What is special about one direction between two hosts. */
+    /** The fault overrides and the bandwidth queue of the link to one other host. */
     static final class OutboundLink {
         @Nullable
         LinkFaults faults;
 
-        /** When the last byte before the bottleneck has passed it. */
+        /** The time at which the last queued byte will have passed the bandwidth limit. */
         long freeAtNanos;
     }
 
@@ -39,13 +42,13 @@ final class VirtualHost<M> {
         this.timingRandomState = Chance.mixed(timingSeed ^ nameHash);
     }
 
-    /** The next chance of what this host sends. */
+    /** Returns the next random bits that decide the delay, loss and other faults of a message sent by this host. */
     long nextLinkRandom() {
         linkRandomState += Chance.STEP;
         return Chance.mixed(linkRandomState);
     }
 
-    /** The next chance of its timers and slices. */
+    /** Returns the next random bits for this host's timer jitter and time slices. */
     long nextTimingRandom() {
         timingRandomState += Chance.STEP;
         return Chance.mixed(timingRandomState);
@@ -68,7 +71,7 @@ final class VirtualHost<M> {
         cuts = null;
     }
 
-    /** Whether nothing gets from here to {@code to}. */
+    /** Returns whether a cut drops the messages from this host to {@code to}. */
     boolean isCutTo(VirtualHost<M> to) {
         if (cuts == null) {
             return false;

@@ -17,25 +17,26 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Virtual time and a network of named nodes. Everything happens in the thread that calls {@link #runUntil}, in the
- * order of virtual time; two things due at the same instant happen in the order in which they were asked for. All
- * chance comes from the seed, so a seed replays a run, and {@link #traceHash} tells whether it did. Each host draws
- * what happens to its messages and its timers from streams of its own, and each purpose has its own stream
- * ({@link #random}), so that a draw more in one place does not shift the others.
+ * A network of named nodes that runs in virtual time. All events run in the thread that calls {@link #runUntil}, in
+ * order of virtual time. Events that are due at the same instant run in the order in which they were scheduled.
  *
- * <p>LinkFaults apply to all links ({@link #setFaults(LinkFaults)}) or to one direction between two hosts ({@link #setFaults(String,
- * String, LinkFaults)}). A {@link NetworkCut} is looked at when a message would arrive. A node may be paused, slow, both, or
- * crashed.
+ * <p>All randomness comes from the seed, so a seed replays a run, which {@link #traceHash} can verify. Each host has
+ * its own random streams for its messages and its timers, and each other purpose has its own stream too
+ * ({@link #random}). An additional random draw in one place therefore does not change the values drawn elsewhere.
+ *
+ * <p>Link faults apply either to all links ({@code setFaults(LinkFaults)}) or to one direction between two hosts
+ * ({@code setFaults(String, String, LinkFaults)}). A {@link NetworkCut} is checked at the time a message is due to
+ * arrive. A node can be paused, slow, both, or crashed.
  *
  * <p>Not thread safe.
  *
- * @param <M> a message, not changed after it is sent; bytes where the real codec is to be exercised
+ * @param <M> the message type; use bytes to exercise the real codec. A message must not be modified after it is sent.
  */
 public final class VirtualNetwork<M> {
-    /** Takes what arrives at a node. */
+    /** Handles the messages that arrive at a node. */
     @FunctionalInterface
     public interface Receiver<M> {
-        /** {@code message} from {@code from} arrives now. */
+        /** Called at the virtual time at which the node handles the message. */
         void receive(String from, M message);
     }
 
@@ -53,12 +54,12 @@ public final class VirtualNetwork<M> {
     private long deliveredCount;
     private long bytesDelivered;
 
-    /** An empty network at time 0, for messages whose size does not matter. */
+    /** Creates an empty network at time 0 that ignores message sizes, and therefore cannot limit bandwidth. */
     public VirtualNetwork(long seed) {
         this(new SplittableRandom(seed), null);
     }
 
-    /** An empty network at time 0; {@code messageSizer} gives the bytes of a message. */
+    /** Creates an empty network at time 0. {@code messageSizer} returns the size of a message in bytes. */
     public VirtualNetwork(long seed, ToIntFunction<M> messageSizer) {
         this(new SplittableRandom(seed), messageSizer);
     }
@@ -71,39 +72,45 @@ public final class VirtualNetwork<M> {
 
     // ---- nodes
 
-    /** Adds {@code name}, or restarts it: timers and messages for its earlier run are gone, and so are pause and slowness. */
+    /**
+     * Starts or restarts a node. A restart discards the timers and messages of the previous process, and ends any pause
+     * or slowness.
+     */
     public void start(String name, Receiver<M> receiver) {
         VirtualHost<M> host = hosts.getOrCreate(name);
         terminateProcess(host);
         host.process = new VirtualProcess<>(this, host, receiver);
     }
 
-    /** Ends {@code name} without a word: its timers stop, what is on the way to it is lost. */
+    /**
+     * Terminates a node without notifying its peers. Its timers are canceled, and messages in flight to it are lost.
+     */
     public void crash(String name) {
         terminateProcess(hosts.getOrCreate(name));
     }
 
-    /** Holds {@code name} up until {@link #resume}, in both modes at once when asked twice. */
+    /** Pauses a node until {@link #resume} is called. Both modes can be active at the same time. */
     public void pause(String name, PauseMode mode) {
         hosts.requireProcess(name).pause(mode);
     }
 
     /**
-     * Holds up a node that has one thread, where it sends and where it receives: what arrives is held, and its first send
-     * stops it, timers and all, until {@link #resume}. Then that send leaves, the late timers fire, and what arrived is
-     * handled. It is what the anomaly of the Lifeguard paper (section V) does to a program whose loops wait for their sends.
+     * Simulates a single-threaded node whose network calls block. Incoming messages are held back, and the node's first
+     * send stops it entirely, including its timers, until {@link #resume} is called. The send then completes, the
+     * overdue timers fire, and the held messages are handled. This is the effect of the anomaly in the Lifeguard paper
+     * (section V) on a program that sends synchronously.
      */
     public void blockOnNextSend(String name) {
         hosts.requireProcess(name).blockOnNextSend();
     }
 
-    /** Ends every pause of {@code name}; what was held and what is late happens at this instant, in order. */
+    /** Ends all pauses of a node. Held messages and overdue timers are processed at the current instant, in order. */
     public void resume(String name) {
         resume(name, PauseMode.BLOCK);
         resume(name, PauseMode.STOP);
     }
 
-    /** Ends one mode of pause of {@code name}, if it runs and is so paused. */
+    /** Ends one pause mode. Has no effect unless the node is running and paused in that mode. */
     void resume(String name, PauseMode mode) {
         VirtualProcess<M> process = hosts.findProcess(name);
         if (process != null) {
@@ -111,12 +118,15 @@ public final class VirtualNetwork<M> {
         }
     }
 
-    /** Lets {@code name} run only in slices from now on. */
+    /** Restricts a node to running in time slices from now on. */
     public void slowDown(String name, Slowness slowness) {
         hosts.requireProcess(name).enableTimeSlicing(slowness);
     }
 
-    /** Lets {@code name} run normally again; what waits happens at this instant, messages first. */
+    /**
+     * Lets a slow node run normally again. Its queued messages and then its overdue timers are handled at the current
+     * instant.
+     */
     public void restoreSpeed(String name) {
         VirtualProcess<M> process = hosts.findProcess(name);
         if (process != null) {
@@ -124,69 +134,78 @@ public final class VirtualNetwork<M> {
         }
     }
 
-    /** Whether a node runs at {@code name}, paused or not. */
+    /** Returns whether the node has a process, even a paused one. */
     public boolean isRunning(String name) {
         return hosts.findProcess(name) != null;
     }
 
-    /** Whether the node at {@code name} is paused in any mode. */
+    /** Returns whether the node is paused in any mode. */
     public boolean isPaused(String name) {
         VirtualProcess<M> process = hosts.findProcess(name);
         return process != null && process.isPaused();
     }
 
-    /** The nodes that run now, sorted. */
+    /** Returns the sorted names of the running nodes. */
     public List<String> runningNodes() {
         return hosts.runningHostNames();
     }
 
     // ---- links
 
-    /** What happens to messages sent from now on, on every link without faults of its own. */
+    /** Sets the default faults for messages sent from now on. They apply to every link that has no override. */
     public void setFaults(LinkFaults linkFaults) {
         linkSimulator.setFaults(requireSizerIfLimited(linkFaults));
     }
 
-    /** What happens now on every link without faults of its own. */
+    /** Returns the default faults, which apply to every link that has no override. */
     public LinkFaults faults() {
         return linkSimulator.faults();
     }
 
-    /** What happens to messages sent from now on from {@code from} to {@code to}, instead of what happens to all. */
+    /** Overrides the default faults for messages sent from {@code from} to {@code to} from now on. */
     public void setFaults(String from, String to, LinkFaults linkFaults) {
         linkSimulator.setFaults(hosts.getOrCreate(from), hosts.getOrCreate(to), requireSizerIfLimited(linkFaults));
     }
 
-    /** Takes back {@link #setFaults(String, String, LinkFaults)}. */
+    /** Removes the fault override for this direction, so that the default faults apply again. */
     public void clearFaults(String from, String to) {
         linkSimulator.setFaults(hosts.getOrCreate(from), hosts.getOrCreate(to), null);
     }
 
-    /** Drops everything from {@code from} to {@code to}, this direction only, also what is already on the way. */
+    /**
+     * Drops all messages from {@code from} to {@code to}, including those in flight. The opposite direction is not
+     * affected.
+     */
     public NetworkCut cut(String from, String to) {
         return cut(List.of(from), List.of(to));
     }
 
-    /** Drops everything from each of {@code from} to each of {@code to}, this direction only. */
+    /**
+     * Drops all messages from any host in {@code from} to any host in {@code to}. The opposite direction is not
+     * affected.
+     */
     public NetworkCut cut(Collection<String> from, Collection<String> to) {
         NetworkCut cut = new NetworkCut();
         cut.add(hosts.getOrCreate(from), hosts.getOrCreate(to));
         return cut;
     }
 
-    /** Cuts every link between the two sides, both ways; hosts on neither side reach both. */
+    /** Cuts every link between the two sides in both directions. Hosts on neither side can still reach both. */
     public NetworkCut partition(Collection<String> left, Collection<String> right) {
         NetworkCut cut = cut(left, right);
         cut.add(hosts.getOrCreate(right), hosts.getOrCreate(left));
         return cut;
     }
 
-    /** Makes the cut of a plan; what is left open is drawn from the seed, these directions and now. */
+    /**
+     * Applies a cut from a fault plan. If the effect leaves the directions open, they are chosen randomly, based on the
+     * seed, the effect and the current time.
+     */
     public NetworkCut cut(Effect.Cutting effect) {
         return cut(effect.directions(random(effect + " at " + nowNanos)));
     }
 
-    /** Drops everything in these directions. */
+    /** Drops all messages in the given directions. */
     NetworkCut cut(SortedSet<Direction> directions) {
         NetworkCut cut = new NetworkCut();
         for (Direction direction : directions) {
@@ -195,22 +214,25 @@ public final class VirtualNetwork<M> {
         return cut;
     }
 
-    /** Mends one cut; a direction that another cut covers stays cut. */
+    /** Heals one cut. A direction that another cut also covers stays cut. */
     public void heal(NetworkCut cut) {
         cut.heal();
     }
 
-    /** Mends every cut. */
+    /** Heals all cuts. */
     public void heal() {
         hosts.removeAllCuts();
     }
 
-    /** Whether nothing gets from {@code from} to {@code to}, by whichever cut. */
+    /** Returns whether any cut drops the messages from {@code from} to {@code to}. */
     public boolean isCut(String from, String to) {
         return hosts.getOrCreate(from).isCutTo(hosts.getOrCreate(to));
     }
 
-    /** Sends; the message may be lost, doubled and overtaken. What a node that is gone sends is dropped. */
+    /**
+     * Sends a message, which the link may lose, duplicate or reorder. The message is dropped if the sender is not
+     * running.
+     */
     public void send(String from, String to, M message) {
         VirtualProcess<M> sender = hosts.getOrCreate(from).process;
         if (sender == null) {
@@ -222,18 +244,21 @@ public final class VirtualNetwork<M> {
 
     // ---- time
 
-    /** Every timer set from now on fires late by up to this much; 0 by default. */
+    /**
+     * Delays every timer that is scheduled from now on by a random time of up to {@code maxJitterNanos}. The default is
+     * 0.
+     */
     public void setTimerJitter(long maxJitterNanos) {
         requireNotNegative("maxJitterNanos", maxJitterNanos);
         this.maxTimerJitterNanos = maxJitterNanos;
     }
 
-    /** The bound that {@link #timerJitterNanos(long)} set. */
+    /** Returns the maximum random delay of a timer. */
     public long timerJitterNanos() {
         return maxTimerJitterNanos;
     }
 
-    /** Runs {@code action} at {@code name} after {@code delayNanos}, unless that run of the node has ended by then. */
+    /** Runs {@code action} on a node after a delay, unless the node crashes or restarts before then. */
     public VirtualTimer scheduleTimer(String name, long delayNanos, Runnable action) {
         requireNotNegative("delayNanos", delayNanos);
         VirtualProcess<M> process = hosts.requireProcess(name);
@@ -242,7 +267,10 @@ public final class VirtualNetwork<M> {
         return timer;
     }
 
-    /** Runs {@code action} every {@code periodNanos}, first after a random part of it, until that run of {@code name} ends. */
+    /**
+     * Runs {@code action} on a node periodically until the node crashes or restarts. The first delay is a random
+     * fraction of the period. The action receives the current virtual time.
+     */
     public VirtualTimer schedulePeriodicTimer(String name, long periodNanos, LongConsumer action) {
         requireNotNegative("periodNanos - 1", periodNanos - 1);
         VirtualProcess<M> process = hosts.requireProcess(name);
@@ -251,7 +279,10 @@ public final class VirtualNetwork<M> {
         return timer;
     }
 
-    /** Runs {@code action} at {@code atNanos}, or now if that is past, whatever the nodes do: for workload and faults. */
+    /**
+     * Runs {@code action} at the given time, or at the current instant if that time has passed. The action belongs to
+     * no node, so pauses and crashes do not affect it. Use it for workloads and faults.
+     */
     public void scheduleAt(long atNanos, Runnable action) {
         eventQueue.add(Math.max(atNanos, nowNanos), new ScheduledEvent() {
             @Override
@@ -263,12 +294,12 @@ public final class VirtualNetwork<M> {
         });
     }
 
-    /** Runs {@code check} after every message, timer and action: for invariants. */
+    /** Sets an invariant check that runs after every message, timer and scheduled action. */
     public void afterEach(Runnable check) {
         this.afterEach = check;
     }
 
-    /** Lets everything happen that is due up to {@code untilNanos}, and moves the clock there. */
+    /** Runs all events that are due up to {@code untilNanos}, and advances the clock to that time. */
     public void runUntil(long untilNanos) {
         while (!eventQueue.isEmpty() && eventQueue.nextNanos() <= untilNanos) {
             ScheduledEvent next = eventQueue.remove();
@@ -278,49 +309,55 @@ public final class VirtualNetwork<M> {
         nowNanos = Math.max(nowNanos, untilNanos);
     }
 
-    /** {@link #runUntil} from now. */
+    /** Runs all events that are due within the given duration, and advances the clock by it. */
     public void runFor(long durationNanos) {
         runUntil(nowNanos + durationNanos);
     }
 
-    /** Virtual time since the start. */
+    /** Returns the virtual time since the network was created. */
     public long nowNanos() {
         return nowNanos;
     }
 
-    // ---- chance and figures
+    // ---- randomness and statistics
 
-    /** A fresh stream for one purpose, such as {@code "workload"} or {@code "n3 life 2"}; the same for one seed and name. */
+    /**
+     * Returns a new random stream for one purpose, such as {@code "workload"} or {@code "n3 life 2"}. The same seed and
+     * purpose always produce the same stream.
+     */
     public SplittableRandom random(String purpose) {
         return new SplittableRandom(Chance.mixed(purposeSeed ^ Chance.hashOf(purpose)));
     }
 
-    /** How many messages were handled and timers fired. */
+    /** Returns the number of messages and timers that the nodes have handled. */
     public long handledCount() {
         return handledCount;
     }
 
-    /** How many messages were handled by their addressee. */
+    /** Returns the number of messages that their recipients have handled. */
     public long deliveredCount() {
         return deliveredCount;
     }
 
-    /** The bytes of those; 0 without a sizer. */
+    /** Returns the total size of the delivered messages, or 0 if the network ignores message sizes. */
     public long bytesDelivered() {
         return bytesDelivered;
     }
 
-    /** How many messages did not arrive for this reason. */
+    /** Returns the number of messages that were dropped for the given reason. */
     public long dropCount(MessageDropReason reason) {
         return drops.getOrDefault(reason, 0L);
     }
 
-    /** A hash over all that happened, with the content of messages that are bytes; equal for two runs of one seed. */
+    /**
+     * Returns a hash of all events so far, including the content of byte array messages. It is equal for two runs with
+     * the same seed.
+     */
     public long traceHash() {
         return traceHash;
     }
 
-    // ---- for the parts
+    // ---- used by the other classes in this package
 
     VirtualEventQueue eventQueue() {
         return eventQueue;

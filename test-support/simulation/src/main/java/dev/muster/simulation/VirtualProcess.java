@@ -8,16 +8,19 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a node: what it does with what is due when it is paused or slow.
+ * One process of a simulated node, from its start to its crash. It queues messages and timers while the node is paused
+ * or slow.
  *
  * <pre>
- *   wire --&gt; [held while blocked] --&gt; [waits while stopped or slow] --&gt; receiver
- *                                          timers -^                    |
- *   wire &lt;- [held while blocked] &lt;--------------------------------------+
+ *   link --&gt; [held while blocked] --&gt; [queued while stopped or slow] --&gt; receiver
+ *                                          timers -^                      |
+ *   link &lt;- [held while blocked] &lt;----------------------------------------+
  * </pre>
  */
 final class VirtualProcess<M> {
-    /** Messages that wait in each queue of a paused node, as in a socket's buffer; more are dropped. */
+    /**
+     * The capacity of each message queue of a paused node, which models a socket buffer. Further messages are dropped.
+     */
     static final int PAUSED_QUEUE_CAPACITY = 20_000;
 
     final VirtualNetwork<M> network;
@@ -76,7 +79,7 @@ final class VirtualProcess<M> {
         network.eventQueue().add(network.nowNanos() + delayNanos + network.randomTimerJitterNanos(host), timer);
     }
 
-    /** A message comes off the wire. */
+    /** Accepts a message from the network, and holds it back if the process is blocked. */
     void onArrival(MessageDelivery<M> delivery) {
         if (!isBlocked) {
             handleOrEnqueue(delivery);
@@ -155,7 +158,7 @@ final class VirtualProcess<M> {
         return !queuedMessages.isEmpty() || !queuedTimers.isEmpty();
     }
 
-    /** Takes what comes next out of what waits, or null when nothing does. */
+    /** Removes and returns the next queued message or timer, or returns null if both queues are empty. */
     @Nullable
     ProcessTask<M> pollNextTask(DrainOrder order) {
         dropCanceledTimers();
@@ -186,7 +189,9 @@ final class VirtualProcess<M> {
         }
     }
 
-    /** Handles all that waits at this instant, messages first, unless the node is still held up. */
+    /**
+     * Schedules all queued tasks for the current instant, messages first, unless the process is still stopped or slow.
+     */
     private void drainQueues() {
         if (isStopped || sliceScheduler != null) {
             runSliceIfActive();

@@ -1,10 +1,10 @@
 package dev.muster.simulation;
 
-/** Something a node has asked for at a later instant. It ends with the run of the node. */
+/** A timer that a simulated node has scheduled. It is canceled when the node crashes or restarts. */
 public interface VirtualTimer {
-    /** Keeps it from firing, or from firing again; harmless when it has fired. */
+    /** Prevents the timer from firing again. Has no effect on a one-shot timer that has already fired. */
     void cancel();
 
-    /** Whether it may still fire. */
+    /** Returns whether the timer can still fire. */
     boolean isPending();
 }

@@ -1,6 +1,7 @@
 /**
- * Seeded virtual time and network: several cores run against each other in one thread, and a seed replays a run. LinkFaults of
- * links and nodes, plans of them that shrink when they fail, and marks for what must have happened.
+ * A deterministic simulator with virtual time and a virtual network. Several state machines run against each other in
+ * one thread, and a seed replays a run. The package also injects link and node faults from a fault plan, counts rare
+ * events for coverage, and explores state spaces exhaustively.
  */
 @NullMarked
 package dev.muster.simulation;

@@ -35,8 +35,11 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Runs a benchmark case by name: {@code ./muster bench local [--quick]}; all of them; or makes the page of what they have found. Exit
- * code 2 on a wrong command line, 1 when a round fails, which says that its figures would be worth nothing.
+ * The entry point of {@code ./muster bench}. Runs one benchmark case by name ({@code ./muster bench local [--quick]}),
+ * runs all cases, or generates the results page from saved runs.
+ *
+ * <p>The exit code is 2 for an invalid command line, and 1 if a round fails, in which case the results are not
+ * reliable.
  */
 public final class Bench {
     private static final List<Case> CASES = List.of(
@@ -83,7 +86,7 @@ public final class Bench {
 
     private record Case(String name, String description, Measurement measurement) {}
 
-    /** Entry point of {@code ./muster bench}. */
+    /** Runs the case or the command that the first argument names. */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         System.setProperty("logback.configurationFile", "quiet.xml");
         List<String> args = List.of(arguments);
@@ -108,7 +111,7 @@ public final class Bench {
         }
     }
 
-    /** Runs the cases, one after the other, also when one fails; whether none did. */
+    /** Runs the cases in sequence, continuing after a failure, and returns whether all succeeded. */
     private static boolean runCases(List<Case> cases, List<String> args) throws IOException, InterruptedException {
         BenchOptions options = BenchOptions.parse(args);
         List<String> failed = new ArrayList<>();

@@ -1,4 +1,4 @@
-/** Muster beside stock Pekko, in one run. */
+/** Benchmarks that compare Muster with stock Pekko and other systems within a single run. */
 @NullMarked
 package dev.muster.benchmarks;
 

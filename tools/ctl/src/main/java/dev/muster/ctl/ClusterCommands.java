@@ -10,7 +10,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands about members. */
+/**
+ * The subcommands that concern cluster members: {@code status}, {@code members}, {@code shards}, {@code decisions} and
+ * {@code log}.
+ */
 final class ClusterCommands {
     static final Column MEMBER = Column.of("MEMBER", "member");
 

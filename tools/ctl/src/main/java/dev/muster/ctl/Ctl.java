@@ -21,7 +21,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 
-/** {@code muster ctl}: the options that all commands have, and how they end. It knows a node only by HTTP. Each instance runs one command. */
+/**
+ * The entry point of {@code muster ctl}. It holds the options common to all subcommands, sends their requests, and maps
+ * their results to exit codes. It communicates with a node only over HTTP. Each instance runs one command.
+ */
 @Command(
         name = "muster ctl",
         description = "Inspects and controls a running cluster through the web port of any of its nodes.",
@@ -94,7 +97,7 @@ public final class Ctl {
             usageHelp = true,
             scope = ScopeType.INHERIT,
             description = "Shows this help.")
-    @SuppressWarnings("UnusedVariable") // picocli reads it
+    @SuppressWarnings("UnusedVariable") // Read by picocli.
     private boolean isHelpRequested;
 
     private Ctl(Map<String, String> environment, Terminal terminal) {
@@ -103,9 +106,9 @@ public final class Ctl {
     }
 
     /**
-     * Runs one command, and ends the process with its exit code.
+     * Runs one command and exits the process with its exit code.
      *
-     * @param arguments see {@code --help}
+     * @param arguments the command and its options; see {@code --help}
      */
     public static void main(String[] arguments) {
         boolean isUnicode = "UTF-8".equalsIgnoreCase(System.getProperty("native.encoding"));
@@ -113,12 +116,12 @@ public final class Ctl {
         System.exit(run(System.getenv(), terminal, arguments));
     }
 
-    /** Not through {@code System.out}, which keeps to itself that nobody reads any more. */
+    /** Bypasses {@code System.out}, which swallows write errors and would hide that the reader has closed the pipe. */
     private static PrintWriter openWriter(FileDescriptor stream) {
         return new PrintWriter(new FileOutputStream(stream), false, StandardCharsets.UTF_8);
     }
 
-    /** Runs one command, and gives its exit code. */
+    /** Runs one command and returns its exit code. */
     static int run(Map<String, String> environment, Terminal terminal, String... arguments) {
         if (!terminal.isUnicode() && Arrays.stream(arguments).anyMatch(argument -> argument.contains("\uFFFD"))) {
             terminal.warn("an argument contains characters that the current locale cannot decode; set LC_ALL=C.UTF-8");
@@ -126,7 +129,7 @@ public final class Ctl {
         }
         int code = new CommandLine(new Ctl(environment, terminal))
                 .registerConverter(Duration.class, CtlDurations::parse)
-                .setExpandAtFiles(false) // an id may begin with @
+                .setExpandAtFiles(false) // An entity id may begin with @.
                 .setColorScheme(Help.defaultColorScheme(Help.Ansi.OFF))
                 .setUsageHelpWidth(110)
                 .setOut(terminal.out())
@@ -168,15 +171,16 @@ public final class Ctl {
     }
 
     /**
-     * The node's answer.
+     * Sends a request with the default timeout and returns the node's JSON response.
      *
-     * @param requiredField one that such an answer always has, so that the JSON of some other server is not taken for good news
+     * @param requiredField a field that every valid response has, so that JSON from an unrelated server is not mistaken
+     *     for success
      */
     JsonNode send(CtlRequest request, String requiredField) {
         return send(request, requiredField, DEFAULT_TIMEOUT);
     }
 
-    /** The same for what takes another time, unless the operator has named one. */
+    /** Sends a request that needs a different default timeout. The {@code --timeout} option still takes precedence. */
     JsonNode send(CtlRequest request, String requiredField, Duration defaultTimeout) {
         Duration effectiveTimeout = Objects.requireNonNullElse(timeout, defaultTimeout);
         if (effectiveTimeout.isZero() || effectiveTimeout.compareTo(MAX_TIMEOUT) > 0) {
@@ -189,7 +193,10 @@ public final class Ctl {
         return response;
     }
 
-    /** Prints an answer as JSON if that is wanted, and as {@code printText} does otherwise; then says whose part it lacks. */
+    /**
+     * Prints the response as JSON if {@code --json} is set, and runs {@code printText} otherwise. Then warns about
+     * members that did not respond and rows that were omitted, and returns the corresponding exit code.
+     */
     CtlExitCode printResult(JsonNode response, Runnable printText) {
         if (isJson) {
             terminal.printJson(response);
@@ -207,7 +214,7 @@ public final class Ctl {
         return response.path("missing").isEmpty() && omitted == 0 ? CtlExitCode.OK : CtlExitCode.INCOMPLETE;
     }
 
-    /** The same for rows, with a sentence in place of an empty table. */
+    /** Prints a response that consists of rows as a table, or prints {@code emptyMessage} if it has no rows. */
     CtlExitCode printResult(JsonNode response, String emptyMessage, Column... columns) {
         return printResult(response, () -> {
             if (response.path("rows").isEmpty()) {
@@ -219,7 +226,10 @@ public final class Ctl {
         });
     }
 
-    /** Variables of this command do not begin with {@code MUSTER_}: a node refuses to start beside one of those that it does not know. */
+    /**
+     * This tool's own variables do not begin with {@code MUSTER_}, because a node refuses to start if its environment
+     * has an unknown variable with that prefix.
+     */
     private String resolveUrl() {
         String configured = url == null ? readEnvironmentVariable("MUSTERCTL_URL") : url;
         if (url != null || !configured.isEmpty()) {

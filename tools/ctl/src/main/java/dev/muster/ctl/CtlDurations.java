@@ -5,13 +5,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.TypeConversionException;
 
-/** Lengths of time as operators write them. */
+/** Parses and formats durations in command-line notation, such as {@code 30s} or {@code 2h}. */
 final class CtlDurations {
     private static final Pattern DURATION_PATTERN = Pattern.compile("([0-9]{1,7}) ?(|s|m|min|h|d)");
 
     private CtlDurations() {}
 
-    /** A number alone is seconds. */
+    /** Parses a duration. A number without a unit means seconds. */
     static Duration parse(String text) {
         Matcher matcher = DURATION_PATTERN.matcher(text.strip());
         if (!matcher.matches()) {
@@ -26,7 +26,7 @@ final class CtlDurations {
         };
     }
 
-    /** In the two largest units. */
+    /** Formats a duration using its two largest units, such as {@code 2m12s}. */
     static String format(Duration duration) {
         if (duration.toDays() > 0) {
             return duration.toDays() + "d" + duration.toHoursPart() + "h";
@@ -36,7 +36,7 @@ final class CtlDurations {
         return (duration.toMinutes() > 0 ? duration.toMinutes() + "m" : "") + duration.toSecondsPart() + "s";
     }
 
-    /** Waits between two questions. */
+    /** Sleeps between two polls. An interrupt ends the command. */
     static void sleep(Duration duration) {
         try {
             Thread.sleep(duration.toMillis());

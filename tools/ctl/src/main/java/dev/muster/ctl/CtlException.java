@@ -1,10 +1,10 @@
 package dev.muster.ctl;
 
-/** The end of a command that has nothing to show but one sentence. */
+/** Ends a command with a one-line error message and an exit code. */
 class CtlException extends RuntimeException {
     private final CtlExitCode exitCode;
 
-    /** The node is there, and says nothing: unlike one that refuses the connection, it may still do what it was told. */
+    /** No response arrived in time. Unlike after a refused connection, the node may still carry out the command. */
     static final class ResponseTimeout extends CtlException {
         ResponseTimeout(String message) {
             super(CtlExitCode.UNAVAILABLE, message);

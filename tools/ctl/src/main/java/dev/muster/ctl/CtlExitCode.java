@@ -1,18 +1,18 @@
 package dev.muster.ctl;
 
-/** How a command ends. Scripts rely on the codes. */
+/** The exit codes of {@code muster ctl}. Scripts rely on the numbers. */
 enum CtlExitCode {
-    /** It is done, and all is well. */
+    /** The command succeeded and found no problem. */
     OK(0),
-    /** The cluster has answered that something is wrong, is not there, or is not done. */
+    /** The command found a problem, found nothing, or did not complete its action. */
     FAILURE(1),
-    /** The arguments make no sense. */
+    /** The arguments are invalid. */
     USAGE_ERROR(2),
-    /** The node has not answered, or cannot now. */
+    /** The node did not respond or cannot serve the request now. */
     UNAVAILABLE(3),
-    /** The node requires another token or host name, or something in front of it denied access. */
+    /** The node rejected the token or the host name, or a proxy or filter denied access. */
     ACCESS_DENIED(4),
-    /** What is shown lacks the part of some member. */
+    /** The result is incomplete, because a member did not respond or rows were omitted. */
     INCOMPLETE(5);
 
     private final int code;

@@ -5,17 +5,17 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is asked of a node.
+ * A request to a node's admin API.
  *
- * @param target what follows {@code /muster/}: path and query, encoded
+ * @param target the URL-encoded path and query that follow {@code /muster/}
  */
 record CtlRequest(String method, String target, boolean needsToken) {
-    /** For counts, which everybody may see; the token is not sent. */
+    /** Creates a GET request for data that needs no token, such as counts. */
     static CtlRequest get(String path) {
         return new CtlRequest("GET", path, false);
     }
 
-    /** For what users have stored or named. */
+    /** Creates a GET request for user data, such as ids and states, which requires the token. */
     static CtlRequest getWithToken(String path) {
         return new CtlRequest("GET", path, true);
     }
@@ -24,7 +24,7 @@ record CtlRequest(String method, String target, boolean needsToken) {
         return new CtlRequest("POST", path, true);
     }
 
-    /** With a parameter, unless its value is null. */
+    /** Returns a copy with an added query parameter, or this request if the value is null. */
     CtlRequest withParameter(String name, @Nullable Object value) {
         if (value == null) {
             return this;

@@ -3,20 +3,24 @@ package dev.muster.ctl;
 import com.fasterxml.jackson.databind.JsonNode;
 
 /**
- * An HTTP response, which comes either from a node or from something in front of it, such as Spring Security or a proxy.
+ * An HTTP response, either from a node or from an intermediary such as Spring Security or a proxy. Absent headers are
+ * empty strings.
  *
- * <p>Nodes of every release refuse a request with a problem document that has a {@code detail} and neither {@code type} nor {@code instance}, and they
- * never redirect. Any other refusal was made by something else. Absent headers are empty strings.
+ * <p>Nodes of every release reject a request with a problem document that has a {@code detail} and neither {@code type}
+ * nor {@code instance}, and they never redirect. Any other error response comes from an intermediary.
  */
 record CtlResponse(int status, JsonNode document, String contentType, String location, String server) {
     private static final int MAX_QUOTED_CHARS = 200;
 
-    /** Returns whether something in front of the node may be asking for credentials. */
+    /** Returns whether an intermediary may be asking for credentials. */
     boolean mayRequireLogin() {
         return !isFromNode() && (isAccessDenied() || isRedirect());
     }
 
-    /** Returns the exit code of a failed request. It does not depend on who refused, so scripts see the same codes behind any proxy. */
+    /**
+     * Returns the exit code for a failed request. It does not depend on whether the node or an intermediary rejected
+     * it, so scripts see the same codes behind any proxy.
+     */
     CtlExitCode exitCode() {
         if (isAccessDenied()) {
             return CtlExitCode.ACCESS_DENIED;
@@ -78,7 +82,10 @@ record CtlResponse(int status, JsonNode document, String contentType, String loc
         return document.path("detail").asText();
     }
 
-    /** Returns what helps to identify the sender. The query of a redirect is left out, because it may contain a session id. */
+    /**
+     * Returns details that help to identify the sender of the response. The query of a redirect is omitted, because it
+     * may contain a session id.
+     */
     private String formatDiagnostics() {
         return formatDiagnostic("server", server)
                 + formatDiagnostic("redirect to", isRedirect() ? location.replaceFirst("[?;#].*", "") : "")

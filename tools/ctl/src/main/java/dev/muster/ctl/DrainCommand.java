@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Takes a member out of the cluster, and waits until it is out. */
+/** The {@code drain} subcommand, which makes a member leave the cluster gracefully and waits until it has left. */
 @Command(name = "drain", description = "Makes a member hand off its shards, leave the cluster and stop.")
 final class DrainCommand extends Subcommand {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -28,12 +28,12 @@ final class DrainCommand extends Subcommand {
             description = "Drains the member even if it is the last one or another member is unreachable.")
     private boolean isForced;
 
-    /** What is known of the member, and what is said of it. */
+    /** The last observed state of the drained member, with the text that is printed after its address. */
     private enum DrainProgress {
         REQUESTED(" is leaving"),
         LEAVING(" is leaving"),
         LEFT(" has left the cluster"),
-        /** The server of an application ends before its node begins to leave. */
+        /** An application's web server, such as Spring Boot's, stops before its node begins to leave. */
         WEB_PORT_CLOSED(" is leaving and has closed its web port; query another member to check that it has left");
 
         private final String messageSuffix;
@@ -69,7 +69,10 @@ final class DrainCommand extends Subcommand {
                 "the member did not leave within " + CtlDurations.format(maxWait) + "; the drain continues");
     }
 
-    /** A node's own server ends last, so one that was seen leaving and then refuses connections has left. */
+    /**
+     * Polls the member list. A node's own web server stops last, so a node that was seen leaving and then refuses
+     * connections has left.
+     */
     private static DrainProgress pollProgress(Ctl ctl, JsonNode drainedMember, DrainProgress previous) {
         try {
             return ctl.send(CtlRequest.get("members"), "rows")

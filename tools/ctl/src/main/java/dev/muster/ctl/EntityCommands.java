@@ -7,14 +7,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands that name entities, and so need the token. */
+/** The subcommands that expose entity ids or lock names, and therefore require the token. */
 final class EntityCommands {
     private static final Column TYPE = Column.of("TYPE", "type");
     private static final Column ID = Column.of("ID", "id");
 
     private EntityCommands() {}
 
-    /** A command about one entity. */
+    /** The base class of subcommands that take an entity type and id. */
     abstract static class SingleEntityCommand extends Subcommand {
         @Parameters(index = "0", paramLabel = "TYPE", description = "The entity type.")
         private String type = "";
@@ -127,7 +127,7 @@ final class EntityCommands {
                 names = "--stuck",
                 required = true,
                 description = "Lists the stuck workflows. Required, because other workflows cannot be listed.")
-        @SuppressWarnings("UnusedVariable") // picocli requires it
+        @SuppressWarnings("UnusedVariable") // Only declared so that picocli requires the option.
         private boolean isStuck;
 
         @Parameters(arity = "0..1", paramLabel = "TYPE", description = "The workflow type. Default: all types.")

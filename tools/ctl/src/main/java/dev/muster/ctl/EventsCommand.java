@@ -7,7 +7,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Reads the log of a type page by page, so that the node keeps nothing for a reader, and any node can go on where another has ended. */
+/**
+ * The {@code events} subcommand, which reads the event log of an entity type page by page. Each page has the offset of
+ * the next, so the node keeps no state for the reader and reading can resume on any node.
+ */
 @Command(name = "events", description = "Prints the recent events of all entities of a type, one per line.")
 final class EventsCommand extends Subcommand {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(300);

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Locale;
 import picocli.CommandLine.Command;
 
-/** What a running node can say of its journal, and do with it. */
+/** The {@code journal} subcommands, which inspect and back up the journal through a running node. */
 @Command(
         name = "journal",
         description = "Shows the size of the journal or backs it up.",
@@ -35,7 +35,7 @@ final class JournalCommandGroup {
     static final class BackupCommand extends Subcommand {
         @Override
         CtlExitCode run(Ctl ctl) {
-            ctl.send(CtlRequest.get("journal"), "store"); // nobody is to wait an hour for a node that stands still
+            ctl.send(CtlRequest.get("journal"), "store"); // Fail fast instead of waiting an hour for a stalled node.
             JsonNode backup = ctl.send(CtlRequest.post("journal/backup"), "file", Duration.ofHours(1));
             String message = "created the backup [" + backup.path("file").asText() + "] on "
                     + backup.path("member").asText() + " (" + formatSize(backup.path("bytes")) + "): "

@@ -23,13 +23,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** The way to the pages of one node. It follows no redirect, which would take the token elsewhere, and sends no change twice. */
+/**
+ * The HTTP client for the admin API of one node. It never follows redirects, which would leak the token to another
+ * server, and never sends a POST request twice.
+ */
 final class NodeHttpClient {
     private static final int MAX_RESPONSE_BYTES = 128 << 20;
     private static final int MAX_TOKEN_FILE_BYTES = 4096;
     private static final int MAX_PORT = 65_535;
 
-    /** Numbers of states pass through with all their digits. */
+    /** Parses floating-point numbers as decimals, so that numbers in entity states keep all their digits. */
     private static final ObjectMapper JSON = new ObjectMapper()
             .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
             .configure(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES, false);
@@ -41,7 +44,12 @@ final class NodeHttpClient {
     private final String baseUrl;
     private final @Nullable Path tokenFile;
 
-    /** @param url where the node serves {@code /ready}, with or without a path; {@code http://} may be left out */
+    /**
+     * Creates a client.
+     *
+     * @param url the base URL under which the node serves {@code /ready}; it may have a path, and {@code http://} may
+     *     be omitted
+     */
     NodeHttpClient(String url, @Nullable Path tokenFile) {
         this.baseUrl = normalizeUrl(url.strip());
         this.tokenFile = tokenFile;
@@ -55,20 +63,24 @@ final class NodeHttpClient {
                 return fullUrl.replaceFirst("/+$", "");
             }
         } catch (URISyntaxException malformed) {
-            // refused below
+            // Reported below.
         }
-        // It is not repeated, as it may have a password in it.
+        // Do not echo the URL, because it may contain a password.
         throw new CtlException(
                 CtlExitCode.USAGE_ERROR,
                 "--url must have the form http://HOST:PORT or https://HOST/PATH, without user info, "
                         + "a query or a fragment");
     }
 
-    /** Returns the node's document. The timeout covers name resolution, connecting and the last byte of one response. */
+    /**
+     * Sends the request and returns the node's JSON response. The timeout applies to each attempt, from name resolution
+     * to the last byte of the response.
+     */
     JsonNode send(CtlRequest request, Duration timeout) {
         String token = request.needsToken() && tokenFile != null ? readToken(tokenFile) : null;
         CtlResponse response = fetchWithTimeout(request, token, timeout);
-        // The node needs no token for this request, but a filter in front of it may. Such a request changes nothing.
+        // The node needs no token for this request, but a filter in front of it may. Such a request is read-only, so it
+        // is safe to repeat.
         if (token == null && tokenFile != null && response.mayRequireLogin() && Files.isReadable(tokenFile)) {
             token = readToken(tokenFile);
             response = fetchWithTimeout(request, token, timeout);
@@ -114,7 +126,7 @@ final class NodeHttpClient {
         }
         if (request.method().equals("POST")) {
             http.setRequestProperty("Content-Type", "application/json");
-            http.setDoOutput(true); // for a length of 0, which proxies want
+            http.setDoOutput(true); // Sends Content-Length: 0, which some proxies require.
         }
         int status = http.getResponseCode();
         try (InputStream body = status < 400 ? http.getInputStream() : http.getErrorStream()) {

@@ -4,10 +4,10 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** A command below {@link Ctl}, at any depth. */
+/** The base class of all subcommands of {@link Ctl}, including nested ones. */
 abstract class Subcommand implements Callable<Integer> {
     @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
+    @SuppressWarnings("NullAway.Init") // Injected by picocli.
     private CommandSpec spec;
 
     abstract CtlExitCode run(Ctl ctl);

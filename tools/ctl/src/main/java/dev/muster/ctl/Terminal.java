@@ -8,18 +8,22 @@ import java.util.Locale;
 import java.util.function.Function;
 
 /**
- * All that the command prints. Whatever could begin a line, color one, turn its order round or hide in it is written as an escape of JSON, so documents keep
- * their meaning.
+ * Writes the command's output. Characters that could start a new line, change colors, reverse the text direction or be
+ * invisible are escaped, so that user data cannot manipulate the terminal. The escapes use JSON syntax, so JSON
+ * documents keep their meaning.
  *
- * @param isUnicode whether the terminal reads UTF-8; if not, all beyond ASCII is escaped, too
+ * @param isUnicode whether the terminal uses UTF-8; if not, all non-ASCII characters are escaped too
  */
 record Terminal(PrintWriter out, PrintWriter err, boolean isUnicode) {
-    /** A longer cell shifts the rest of its own row only. */
+    /** A longer cell is not truncated. It shifts the rest of its own row instead of widening the column. */
     private static final int MAX_COLUMN_WIDTH = 60;
 
-    /** A column of a table, and what it shows of a row. */
+    /** A table column: its title and the function that extracts its cell from a row. */
     record Column(String title, Function<JsonNode, String> cell) {
-        /** Shows a field as it is, a fraction with one digit, a list with commas, and nothing as a dash. */
+        /**
+         * Creates a column for one JSON field. Decimals are shown with one fractional digit, arrays comma-separated,
+         * booleans as yes or no, and missing values as a dash.
+         */
         static Column of(String title, String field) {
             return new Column(title, row -> formatCell(row.path(field)));
         }
@@ -41,19 +45,22 @@ record Terminal(PrintWriter out, PrintWriter err, boolean isUnicode) {
         out.println(escape(text));
     }
 
-    /** A line that is no part of the result. */
+    /** Prints a line to standard error. */
     void warn(String text) {
         out.flush();
         err.println("muster ctl: " + escape(text));
         err.flush();
     }
 
-    /** A document on one line. */
+    /** Prints a JSON document on one line. */
     void printJson(JsonNode document) {
         printLine(document.toString());
     }
 
-    /** A document for people; its own line breaks stand between values only. */
+    /**
+     * Pretty-prints a JSON document. Line breaks within values are escaped, so the output can safely be split into
+     * lines.
+     */
     void printIndentedJson(JsonNode document) {
         document.toPrettyString().lines().forEach(this::printLine);
     }
@@ -81,7 +88,7 @@ record Terminal(PrintWriter out, PrintWriter err, boolean isUnicode) {
         }
     }
 
-    /** Whether nobody reads any more, as when the output goes to {@code head}. Flushes. */
+    /** Flushes the output and returns whether its reader has gone away, as happens when it is piped to {@code head}. */
     boolean isOutputClosed() {
         return out.checkError();
     }

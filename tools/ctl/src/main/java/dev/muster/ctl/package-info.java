@@ -1,4 +1,7 @@
-/** The command with which an operator asks and tells a running cluster, through the web port of any node. */
+/**
+ * {@code muster ctl}, the command-line tool with which operators inspect and control a running cluster through the web
+ * port of any node.
+ */
 @NullMarked
 package dev.muster.ctl;
 

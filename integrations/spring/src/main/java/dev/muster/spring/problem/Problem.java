@@ -27,10 +27,11 @@ import org.slf4j.Logger;
 import org.springframework.http.HttpStatus;
 
 /**
- * The response to a Muster failure, shared by Spring MVC and WebFlux.
+ * The RFC 9457 problem response for a Muster failure, shared by Spring MVC and WebFlux.
  *
- * <p>The messages of failures contain entity ids, member addresses and the text of other exceptions, so they go to the log and not to the client. The one
- * exception is the reason of a rejection, which an entity writes for its caller. Status 503 invites a retry, so it is used only if nothing was done.
+ * <p>Exception messages contain entity ids, member addresses and the text of other exceptions, so they are logged and
+ * not sent to the client. The exception is the reason for a rejection, which an entity writes for its caller. Status
+ * 503 invites a retry, so it is used only if the operation had no effect.
  */
 record Problem(int status, Outcome outcome, String detail, Throwable failure) {
     private static final Logger LOG = OneLineLogger.of(Problem.class);
@@ -40,7 +41,7 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
     /** A workflow appends its status to a rejection, and the status may quote the exception of a failed step. */
     private static final String WORKFLOW_STATUS_MARKER = ": " + WorkflowStatus.class.getSimpleName() + "[";
 
-    /** What became of the call that failed. */
+    /** Whether the failed operation is known to have had no effect, or may have been applied. */
     enum Outcome {
         NOT_APPLIED("not-applied"),
         UNKNOWN("unknown");
@@ -53,8 +54,9 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
     }
 
     /**
-     * Returns the response, or null if {@code thrown} is not a Muster failure. Only the wrappers of futures are removed: an application that wraps a
-     * failure in its own exception has given it another meaning.
+     * Returns the response, or null if {@code thrown} is not a Muster failure. Only {@code CompletionException} and
+     * {@code ExecutionException} are unwrapped, because an application that wraps a failure in its own exception has
+     * given it another meaning.
      */
     static @Nullable Problem of(Throwable thrown) {
         Throwable failure = thrown;
@@ -91,7 +93,7 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
         } else if (failure instanceof AskTimeout || failure instanceof LevelNotReached) {
             return unknownOutcome(504, "The operation was not confirmed in time.", failure);
         } else if (failure instanceof EntityException) {
-            // EntityFailed and UnserializableMessage can also occur after a write, while the reply is made.
+            // EntityFailed and UnserializableMessage can also occur after a write, while the reply is being built.
             return unknownOutcome(500, "The operation failed because of an internal error.", failure);
         }
         return null;
@@ -122,7 +124,10 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
         return headers;
     }
 
-    /** Written with Muster's own Jackson, so that it does not depend on the application's converters or on the {@code Accept} header. */
+    /**
+     * Returns the JSON body. It is written with Muster's own Jackson, so that it does not depend on the application's
+     * converters or on the {@code Accept} header.
+     */
     byte[] body() {
         return JsonNodeFactory.instance
                 .objectNode()
@@ -135,7 +140,10 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
                 .getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Logs the failure, which the web server no longer sees. Rejections and back-pressure are normal and may be frequent. */
+    /**
+     * Logs the failure, because the web server will not see it. Rejections and back-pressure are normal and may be
+     * frequent, so they are logged at DEBUG.
+     */
     void log(String method, String path) {
         if (status == 500 || status == 502) {
             LOG.error("Responding with {} to [{} {}]", status, method, path, failure);

@@ -8,7 +8,9 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplicat
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Registers the handler for the application's web stack, unless {@code spring.muster.problem-details.enabled} is false. */
+/**
+ * Registers the handler for the application's web stack, unless {@code spring.muster.problem-details.enabled} is false.
+ */
 @AutoConfiguration(
         beforeName = {
             "org.springframework.boot.webflux.autoconfigure.error.ErrorWebFluxAutoConfiguration",
@@ -28,7 +30,10 @@ final class ProblemAutoConfiguration {
         }
     }
 
-    /** Backs off if the application has replaced Boot's error handler, whose class has a different package in Boot 4 and Boot 3. */
+    /**
+     * Backs off if the application has replaced Boot's error handler, whose class has a different package in Boot 4 and
+     * Boot 3.
+     */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
     @ConditionalOnMissingBean(

@@ -10,7 +10,7 @@ import reactor.core.publisher.Mono;
 
 /** Writes problem responses for WebFlux, for the failures that no {@code @ExceptionHandler} has handled. */
 final class ReactiveProblemHandler implements WebExceptionHandler, Ordered {
-    /** Just ahead of Spring Boot's error handler, which takes every exception. */
+    /** Runs just before Spring Boot's error handler, which handles every exception. */
     @Override
     public int getOrder() {
         return -2;

@@ -9,8 +9,9 @@ import org.springframework.web.servlet.HandlerExceptionResolver;
 import org.springframework.web.servlet.ModelAndView;
 
 /**
- * Writes problem responses for Spring MVC. It runs after all other resolvers, so every handler of the application takes precedence. A controller advice
- * could not guarantee that: it would also match by cause, ahead of {@code @ResponseStatus} and {@code ResponseStatusException}.
+ * Writes problem responses for Spring MVC. It runs after all other resolvers, so every handler of the application takes
+ * precedence. A controller advice could not guarantee that: it would also match by cause, ahead of
+ * {@code @ResponseStatus} and {@code ResponseStatusException}.
  */
 final class ServletProblemResolver implements HandlerExceptionResolver, Ordered {
     @Override
@@ -34,7 +35,8 @@ final class ServletProblemResolver implements HandlerExceptionResolver, Ordered 
             response.setContentLength(body.length);
             out.write(body);
         } catch (IOException | IllegalStateException unwritable) {
-            // The client is gone, or the controller has opened the writer. The container reports the original failure.
+            // The client has disconnected, or the controller has already opened the writer. Let the container report
+            // the original failure.
             return null;
         }
         problem.log(request.getMethod(), request.getRequestURI());

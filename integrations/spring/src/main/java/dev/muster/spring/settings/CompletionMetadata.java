@@ -15,7 +15,10 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Writes what editors complete {@code application.yml} from. The build runs it, so that the settings are described in one place. */
+/**
+ * Generates the Spring configuration metadata that IDEs use to complete {@code application.yml}. The build runs it, so
+ * that {@code reference.conf} remains the only place where settings are described.
+ */
 final class CompletionMetadata {
     private static final Map<String, Object> PAGES_PROPERTY = Map.of(
             "name",
@@ -43,7 +46,7 @@ final class CompletionMetadata {
 
     private CompletionMetadata() {}
 
-    /** Takes the path of the file. */
+    /** Writes the metadata to the file named by the first argument. */
     public static void main(String[] arguments) throws IOException {
         Config defaults = ReferenceDefaults.load();
         List<Map<String, Object>> properties = new ArrayList<>(List.of(PAGES_PROPERTY, PROBLEM_DETAILS_PROPERTY));
@@ -74,7 +77,10 @@ final class CompletionMetadata {
         };
     }
 
-    /** The comment of a key, or of the lines just above it, or else of its block. The profiles lan and wan are described at local. */
+    /**
+     * Returns the {@code reference.conf} comment of a key, falling back to that of the adjacent keys above it and then
+     * to that of its enclosing block. Keys of the lan and wan profiles use the comments of the local profile.
+     */
     private static String findDescription(Config defaults, String key) {
         int dot = key.lastIndexOf('.');
         if (dot < 0) {

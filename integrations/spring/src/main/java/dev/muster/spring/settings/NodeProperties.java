@@ -24,14 +24,20 @@ import org.springframework.boot.context.properties.source.IterableConfigurationP
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
-/** Reads the settings of a node, and of Cassandra's driver, from the properties of an application, by Boot's rules for names and for which source wins. */
+/**
+ * Reads the settings of the node and of the Cassandra driver from Spring's {@code Environment}, using Spring Boot's
+ * relaxed binding and its order of property sources.
+ */
 public final class NodeProperties {
     private static final List<String> ROOT_PREFIXES = List.of("muster", "datastax-java-driver");
 
-    /** The node warns of a variable whose setting has a value from any other origin. */
+    /**
+     * The origin given to values from environment variables. The node warns about a variable if the value of its
+     * setting has any other origin.
+     */
     private static final String VARIABLE_ORIGIN = "environment variables";
 
-    /** What Kubernetes puts into MUSTER_PORT for a service that is called muster. */
+    /** Matches the value that Kubernetes assigns to MUSTER_PORT if there is a service named muster. */
     private static final Pattern KUBERNETES_SERVICE_ADDRESS = Pattern.compile("(tcp|udp|sctp)://.*");
 
     private final List<ConfigurationPropertySource> sources = new ArrayList<>();
@@ -45,7 +51,8 @@ public final class NodeProperties {
                 .forEach((key, value) -> registerSetting(key, PropertyType.of(value))));
         DriverOptions.listAll(defaults).forEach((key, valueType) -> registerSetting(key, PropertyType.of(valueType)));
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
-            // The node itself refuses variables that set nothing, and knows those that only seem to be its own.
+            // Unknown variables are not collected here. The node rejects them itself, and can recognize unrelated
+            // variables that merely share its prefix.
             if (source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource) {
                 sources.add(source.filter(name -> !isKubernetesServiceAddress(source.getConfigurationProperty(name))));
             } else {
@@ -55,7 +62,10 @@ public final class NodeProperties {
         }
     }
 
-    /** What the application sets, by the keys of the node. Keys that do not exist are among them: it is the node that refuses those. */
+    /**
+     * Returns the values that the application sets, by Muster setting key. Unknown keys are included so that the node
+     * can reject them.
+     */
     public static Map<String, Object> of(Environment environment) {
         return new NodeProperties(environment).readValues();
     }
@@ -81,14 +91,14 @@ public final class NodeProperties {
         }
     }
 
-    /** In YAML, a block whose lines are all comments is an empty text. */
+    /** YAML parses a block that contains only comments as an empty string, which must not be treated as a value. */
     private boolean isEmptyBlock(ConfigurationPropertyName name, @Nullable ConfigurationProperty property) {
         return property != null
                 && property.getValue().toString().isEmpty()
                 && settings.keySet().stream().anyMatch(name::isAncestorOf);
     }
 
-    /** Without the index of a list, which is {@code [0]} to Boot and {@code .0} to the driver. */
+    /** Returns the key without any list index, which Spring Boot writes as {@code [0]} and the driver as {@code .0}. */
     private static String toSettingKey(ConfigurationPropertyName name) {
         List<String> elements = new ArrayList<>();
         for (int i = 0; i < name.getNumberOfElements() && !name.isNumericIndex(i); i++) {
@@ -129,7 +139,10 @@ public final class NodeProperties {
         return null;
     }
 
-    /** The node reads a list of its own from a text, in more ways than Boot does; the driver does not. */
+    /**
+     * The driver cannot parse a list from a string, so Spring Boot must bind its lists. The node parses its own lists,
+     * and accepts more formats than Spring Boot does.
+     */
     private static boolean isDriverSetting(ConfigurationPropertyName name) {
         return !name.getElement(0, Form.DASHED).equals("muster");
     }

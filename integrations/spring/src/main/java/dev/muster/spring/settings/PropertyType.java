@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Set;
 import org.springframework.util.unit.DataSize;
 
-/** What a setting takes, as its default tells. */
+/** The value type of a setting, inferred from its default value. */
 enum PropertyType {
     LIST("java.util.List<java.lang.String>"),
     BOOLEAN_FLAG("java.lang.Boolean"),
@@ -43,7 +43,7 @@ enum PropertyType {
         };
     }
 
-    /** As it stands in its file, where 6.0 is not 6. */
+    /** Returns the value as it is written in its file, so that 6.0 can be distinguished from 6. */
     static String sourceText(ConfigValue value) {
         return value.atKey("value").getString("value");
     }
@@ -57,15 +57,18 @@ enum PropertyType {
         return defaultValue.matches("[0-9]+ ?[KMG]iB") ? SIZE : TEXT;
     }
 
-    /** The type that an editor offers values for. */
+    /** Returns the name of the Java type that the configuration metadata declares for IDEs. */
     String javaType() {
         return javaType;
     }
 
-    /** Says in Muster's words what only Boot would understand. All else stays as it is, also a mistake, for which the node has a sentence. */
+    /**
+     * Converts values in Spring Boot's own syntax, such as {@code PT2M} or {@code 4MB}, to Muster's. Other values pass
+     * through unchanged, including invalid ones, which the node reports itself.
+     */
     String toMusterSyntax(Object value) {
         if (Boolean.FALSE.equals(value)) {
-            // YAML makes it of the word off, which for some settings is one of several words.
+            // YAML parses the word off as false, but for some settings off is one of several named values.
             return "off";
         }
         String text = value.toString();

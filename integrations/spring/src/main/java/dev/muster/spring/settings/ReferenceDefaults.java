@@ -8,17 +8,20 @@ import com.typesafe.config.ConfigValue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The files {@code reference.conf} on the class path, without what the environment or system properties say. */
+/**
+ * Reads the default settings from the {@code reference.conf} files on the class path, ignoring environment variables
+ * and system properties.
+ */
 final class ReferenceDefaults {
     private ReferenceDefaults() {}
 
-    /** All of them as one. */
+    /** Returns all {@code reference.conf} files merged into one configuration. */
     static Config load() {
         return ConfigFactory.defaultReferenceUnresolved()
                 .resolve(ConfigResolveOptions.noSystem().setAllowUnresolved(true));
     }
 
-    /** The settings below {@code root} with their defaults. */
+    /** Returns the default of every setting under {@code root}, by full key. */
     static SortedMap<String, ConfigValue> settingsUnder(String root, Config defaults) {
         SortedMap<String, ConfigValue> settings = new TreeMap<>();
         if (defaults.hasPath(root)) {

@@ -1,4 +1,4 @@
-/** The settings of a node as properties of Spring Boot. */
+/** Maps Spring Boot properties to node settings, and generates the metadata for completing them in an IDE. */
 @NullMarked
 package dev.muster.spring.settings;
 

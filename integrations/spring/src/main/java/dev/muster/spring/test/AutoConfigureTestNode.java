@@ -9,8 +9,13 @@ import java.lang.annotation.Target;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 
 /**
- * Makes the node of a test, such as a {@code @SpringBootTest}, a cluster of its own: on a free port of loopback, with an empty journal in a temporary folder
- * that goes with the test's context. Addresses, seeds, keys and the store of the application do not count.
+ * Runs the node of a test, such as a {@code @SpringBootTest}, as an isolated single-node cluster.
+ *
+ * <p>The node listens on a free loopback port and stores its data in an empty SQLite journal in a temporary directory,
+ * which is deleted when the test context closes. The application's settings for the cluster name, addresses, discovery,
+ * downing strategy, profile, TLS, web port, token and store are overridden. Its other settings still apply.
+ *
+ * <p>Use {@link MusterTest} to test entities without the rest of the application.
  */
 @Documented
 @Inherited

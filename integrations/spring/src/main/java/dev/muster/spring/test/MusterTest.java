@@ -16,10 +16,24 @@ import org.springframework.test.context.ContextCustomizerFactories;
 import org.springframework.test.context.junit.jupiter.SpringExtension;
 
 /**
- * A test slice: a {@linkplain AutoConfigureTestNode node of its own} with the entities and the {@link dev.muster.spring.NodeCustomizer}s of the application,
- * without a web server or other components. Give entities what they need by {@code @MockitoBean} or {@code @Import}.
+ * A test slice that starts an {@linkplain AutoConfigureTestNode isolated node} with the application's entities and
+ * {@link dev.muster.spring.NodeCustomizer}s, but without a web server or other components. Provide the entities'
+ * dependencies with {@code @MockitoBean} or {@code @Import}.
  *
- * <p>Needs {@code spring-boot-starter-test}.
+ * <pre>{@code
+ * @MusterTest
+ * @Import(Prices.class)
+ * class CartTest {
+ *     @Autowired Entities<Cart> carts;
+ *
+ *     @Test
+ *     void adds_an_item() {
+ *         assertThat(carts.get("ann").await(new Cart.Add("tea")).items()).isEqualTo(1);
+ *     }
+ * }
+ * }</pre>
+ *
+ * <p>Requires {@code spring-boot-starter-test}.
  */
 @Documented
 @Inherited

@@ -16,7 +16,10 @@ import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.ContextCustomizerFactory;
 import org.springframework.test.context.MergedContextConfiguration;
 
-/** Keeps from the component scan what is no part of a {@link MusterTest}. Boot's annotation for that is in another package in each of its versions. */
+/**
+ * Restricts the component scan of a {@link MusterTest} to entities and node customizers. It registers itself as a
+ * context customizer, because Spring Boot's annotation for exclude filters is in different packages in Boot 3 and 4.
+ */
 final class MusterTestSlice extends TypeExcludeFilter implements ContextCustomizerFactory, ContextCustomizer {
     private static final TypeFilter ENTITY_FILTER = new AssignableTypeFilter(Entity.class);
     private static final TypeFilter CUSTOMIZER_FILTER = new AssignableTypeFilter(NodeCustomizer.class);
@@ -36,7 +39,9 @@ final class MusterTestSlice extends TypeExcludeFilter implements ContextCustomiz
         return !ENTITY_FILTER.match(type, types) && !CUSTOMIZER_FILTER.match(type, types);
     }
 
-    /** Tests whose customizers are equal share a context. */
+    /**
+     * All instances are equal, because Spring shares a cached context only between tests whose customizers are equal.
+     */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof MusterTestSlice;

@@ -10,7 +10,10 @@ import java.util.Map;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.util.FileSystemUtils;
 
-/** What {@link AutoConfigureTestNode} adds. As an auto-configuration it comes after the customizers of the application. */
+/**
+ * The customizer behind {@link AutoConfigureTestNode}. It is imported as an auto-configuration, so it runs after the
+ * application's customizers and overrides them.
+ */
 final class TestNode implements NodeCustomizer, DisposableBean {
     private static final Map<String, Object> ISOLATION_SETTINGS = Map.of(
             "muster.cluster-name", "test",

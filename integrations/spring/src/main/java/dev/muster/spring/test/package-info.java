@@ -1,4 +1,4 @@
-/** A node for tests of a Spring Boot application. */
+/** Annotations that start an isolated Muster node in Spring Boot tests. */
 @NullMarked
 package dev.muster.spring.test;
 

@@ -4,20 +4,25 @@ import dev.muster.membership.address.HostName;
 import dev.muster.runtime.NodeSettings;
 import java.util.Optional;
 
-/** Who gets the pages. Boot's servers listen at every address and answer to every name; the pages keep the limits that they have on the node's own. */
+/**
+ * Applies the access restrictions of the node's own web server to the endpoints that Spring Boot serves. This is
+ * necessary because Boot's servers listen on all interfaces and accept any host name.
+ */
 record PageAccessPolicy(NodeSettings.Web settings) {
     /**
-     * Why a request gets no page, if so.
+     * Returns the reason to reject a request, or empty if it is allowed.
      *
-     * @param localAddress the address of this machine that the client has connected to; unlike the client's own, no header can change it
-     * @param hostHeader empty if there is none
+     * @param localAddress the address of this machine that the client connected to; unlike the client's address, it
+     *     cannot be changed by a forwarding header
+     * @param hostHeader the Host header, or an empty string if there is none
      */
     Optional<String> findRejectionReason(String localAddress, String hostHeader) {
         if (!settings.isInsecure() && !HostName.of(localAddress).isLoopback()) {
             return Optional.of("this node serves its endpoints only on a loopback address unless "
                     + "muster.web-insecure is true");
         }
-        // A foreign web page reaches a node through a browser only by a name that its site controls.
+        // Guard against DNS rebinding: another site's page can reach the node through a browser only under a name which
+        // that site controls.
         int colon = hostHeader.lastIndexOf(':');
         HostName name = HostName.of(colon > hostHeader.lastIndexOf(']') ? hostHeader.substring(0, colon) : hostHeader);
         boolean isAllowedHost = hostHeader.isEmpty()

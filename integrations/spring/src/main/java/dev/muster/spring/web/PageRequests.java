@@ -16,20 +16,21 @@ import org.springframework.web.servlet.DispatcherServlet;
 import org.springframework.web.servlet.HandlerMapping;
 
 /**
- * Predicts, from within a servlet filter, whether the node's pages will answer a request.
+ * Predicts, from within a servlet filter, whether one of the node's endpoints will handle a request.
  *
- * <p>The path alone does not decide that. The application's own handlers take precedence over the pages, and one filter chain serves both the
- * application's port and the management port. A security rule that went by the path would also open those handlers.
+ * <p>The path alone does not determine that. The application's own handlers take precedence over the node's endpoints,
+ * and one filter chain serves both the application's port and the management port. A security rule based only on the
+ * path would also expose those handlers.
  */
 public final class PageRequests {
     private PageRequests() {}
 
-    /** Returns whether the pages will answer the request. */
+    /** Returns whether one of the node's endpoints will handle the request. */
     public static boolean isForPages(HttpServletRequest request) {
         return findPagesMapping(request) != null;
     }
 
-    /** Returns whether the pages will answer the request, and it carries the node's token. */
+    /** Returns whether one of the node's endpoints will handle the request and the request carries the node's token. */
     public static boolean isForPagesWithToken(HttpServletRequest request) {
         String authorization = request.getHeader("Authorization");
         if (authorization == null) {
@@ -54,7 +55,8 @@ public final class PageRequests {
                     ? pages
                     : null;
         } catch (Exception mappingFailure) {
-            // For example, a controller has the path but not the method. The dispatcher will stop there, too.
+            // For example, a controller matches the path but not the HTTP method. The dispatcher will fail at the same
+            // point.
             return null;
         }
     }
@@ -81,7 +83,10 @@ public final class PageRequests {
                         servlet.getClassName(), request.getServletContext().getClassLoader()));
     }
 
-    /** Keeps the attributes that handler mappings set away from the real request. */
+    /**
+     * A request wrapper for trial lookups, which keeps the attributes that handler mappings set from changing the real
+     * request.
+     */
     private static final class TrialRequest extends HttpServletRequestWrapper {
         private final Map<String, @Nullable Object> attributeOverrides = new HashMap<>();
 

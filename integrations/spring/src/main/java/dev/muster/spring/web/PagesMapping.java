@@ -17,7 +17,10 @@ import org.springframework.web.servlet.HandlerExecutionChain;
 import org.springframework.web.servlet.HandlerMapping;
 import org.springframework.web.util.ServletRequestPathUtils;
 
-/** Gives requests for Muster's paths to the node, unless a controller or a static file of the application has the path. Filters see them as any other. */
+/**
+ * Routes requests for Muster's paths to the node, unless a controller or static file of the application has the same
+ * path. The requests pass through servlet filters like any others.
+ */
 final class PagesMapping implements HandlerMapping, Ordered {
     static final String BEAN_NAME = "musterPagesMapping";
 
@@ -40,13 +43,13 @@ final class PagesMapping implements HandlerMapping, Ordered {
         return tokenVerifier.accepts(authorization);
     }
 
-    /** Behind controllers, and just before static files, whose mapping takes every path. */
+    /** Runs after the controllers and just before the mapping of static files, which matches every path. */
     @Override
     public int getOrder() {
         return LOWEST_PRECEDENCE - 2;
     }
 
-    /** Has the dispatcher parse the path. */
+    /** Makes the dispatcher parse and cache the request path. */
     @Override
     public boolean usesPathPatterns() {
         return true;
@@ -55,7 +58,8 @@ final class PagesMapping implements HandlerMapping, Ordered {
     @Override
     public @Nullable HandlerExecutionChain getHandler(HttpServletRequest request) {
         if (!ServletRequestPathUtils.hasParsedRequestPath(request)) {
-            ServletRequestPathUtils.parseAndCache(request); // the dispatcher of a separate port has not heard of us
+            // The dispatcher of a separate management port does not parse it.
+            ServletRequestPathUtils.parseAndCache(request);
         }
         String path = ServletRequestPathUtils.getParsedRequestPath(request)
                 .pathWithinApplication()

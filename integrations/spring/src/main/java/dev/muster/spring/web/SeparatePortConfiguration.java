@@ -10,7 +10,10 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplicat
 import org.springframework.context.annotation.Bean;
 import org.springframework.web.servlet.DispatcherServlet;
 
-/** A management port of its own is for operators, so it serves the pages unless it is told not to. */
+/**
+ * Serves the node's endpoints on a separate management port. Such a port is meant for operators, so this is enabled
+ * unless {@code management.muster.pages.enabled} is false.
+ */
 @ManagementContextConfiguration(value = ManagementContextType.CHILD, proxyBeanMethods = false)
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
 @ConditionalOnClass(DispatcherServlet.class)

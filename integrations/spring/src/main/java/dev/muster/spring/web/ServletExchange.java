@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/** A request of a servlet container, and its response, as the pages of a node take them. */
+/** Adapts a servlet request and response to the {@code Exchange} interface that the node's endpoints use. */
 record ServletExchange(HttpServletRequest request, HttpServletResponse response, String rawPath) implements Exchange {
     @Override
     public String method() {
@@ -44,7 +44,10 @@ record ServletExchange(HttpServletRequest request, HttpServletResponse response,
         return response.getOutputStream();
     }
 
-    /** The thread of an event stream ends by an interrupt, and would break the connection if it wrote the end. The container's thread does. */
+    /**
+     * Ignores {@code close()}. The thread that writes an event stream is stopped by an interrupt, and would break the
+     * connection if it then closed the stream. The container's thread completes the response instead.
+     */
     private static final class NonClosingOutputStream extends FilterOutputStream {
         NonClosingOutputStream(OutputStream body) {
             super(body);

@@ -20,7 +20,10 @@ import org.springframework.web.servlet.HandlerMapping;
 import org.springframework.web.servlet.handler.SimpleUrlHandlerMapping;
 import org.springframework.web.servlet.resource.ResourceHttpRequestHandler;
 
-/** The port of the application may be public, so it serves the pages only if it is told to. */
+/**
+ * Serves the node's endpoints on the application's own port. That port may be public, so this is enabled only if
+ * {@code management.muster.pages.enabled} is true.
+ */
 @ManagementContextConfiguration(value = ManagementContextType.SAME, proxyBeanMethods = false)
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
 @ConditionalOnClass(DispatcherServlet.class)
@@ -39,7 +42,7 @@ final class SharedPortConfiguration {
     }
 
     private static boolean hasStaticFile(SimpleUrlHandlerMapping files, String path) {
-        // The answer must not tell which files there are elsewhere.
+        // Prevent path traversal, so that the response cannot reveal which files exist outside the static locations.
         if (path.contains("..") || path.contains("%")) {
             return false;
         }

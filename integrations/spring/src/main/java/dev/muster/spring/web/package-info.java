@@ -1,4 +1,7 @@
-/** The pages of a node on Spring Boot's management port. */
+/**
+ * Serves the node's HTTP endpoints ("pages": the console, the admin API, metrics and probes) on Spring Boot's
+ * management port.
+ */
 @NullMarked
 package dev.muster.spring.web;
 

@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The time of one node. */
+/** A source of wall-clock time, monotonic time and asynchronous delays. */
 public interface AsyncClock {
-    /** That of the machine. */
+    /** The clock of this machine. */
     AsyncClock SYSTEM = new AsyncClock() {
         @Override
         public long millis() {
@@ -25,12 +25,12 @@ public interface AsyncClock {
         }
     };
 
-    /** Since 1970, as far as the node knows: it may be wrong, and jump. */
+    /** Returns the wall-clock time in epoch milliseconds. It may be wrong and may jump. */
     long millis();
 
-    /** Since some instant: good for durations. */
+    /** Returns monotonic time in nanoseconds, for measuring durations. */
     long nanos();
 
-    /** Done no sooner than after a duration. */
+    /** Returns a future that completes no sooner than {@code delay} from now. */
     CompletableFuture<Boolean> completeAfter(Duration delay);
 }

@@ -10,11 +10,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How far a reader has come in one store, as an offset: {@code 1767225600/5@identity/Counter%7Cvisits}.
+ * The parsed form of a Cassandra {@link EventOffset}, such as {@code 1767225600/5@identity/Counter%7Cvisits}.
  *
- * @param second under which the event is listed in the {@link EventIndex}
- * @param persistenceId whose event it was; empty before the first
- * @param sequenceNr which event it was
+ * @param storeId the identity of the store that issued the offset
+ * @param second the second under which the event appears in the {@link EventIndex}
+ * @param persistenceId the persistence id of the event, or empty for the start of the second
+ * @param sequenceNr the sequence number of the event
  */
 public record CassandraOffset(UUID storeId, long second, String persistenceId, long sequenceNr) {
     private static final Pattern FORMAT = Pattern.compile("([0-9]{1,18})/([0-9]{1,18})@([0-9a-f-]{36})/(\\S*)");

@@ -4,15 +4,18 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The index by which readers of a whole entity type find events: which entities have stored something in which second.
- * {@link IndexWriter} writes it and {@link IndexFollower} reads it. A reader closes a second before it relies on what it
- * finds there, and a writer whose second was closed too early writes its entry again in a later one. So the clocks of
- * nodes may differ. ADR 15 has the argument in full.
+ * A time-bucketed index that records which entities of a type stored events in which second. {@link IndexWriter} writes
+ * it and {@link IndexFollower} reads it.
+ *
+ * <p>A reader <em>closes</em> a second before it treats that second's entries as complete. A writer that finds its
+ * second closed writes its entry again under a later one. The clocks of nodes may therefore differ. ADR 15 has the full
+ * argument.
  */
 public interface EventIndex {
     /**
-     * Seconds that have entries, in ascending order.
+     * The result of a query for seconds that have index entries.
      *
+     * @param nonEmpty the seconds with entries, in ascending order
      * @param next the first second that the query has not covered
      */
     record SecondsPage(List<Long> nonEmpty, long next) {}
@@ -22,7 +25,10 @@ public interface EventIndex {
         return persistenceId.indexOf('|') > 0;
     }
 
-    /** Returns whether the events of an id are indexed. Nobody reads the wake-up schedules or the lists of remembered entities by type. */
+    /**
+     * Returns whether the events of an id are indexed. Wake-up schedules and lists of remembered entities are not,
+     * because they are never read by type.
+     */
     static boolean isIndexed(String persistenceId) {
         return hasType(persistenceId) && !persistenceId.startsWith("$agenda|") && !persistenceId.startsWith("$roster|");
     }
@@ -34,12 +40,14 @@ public interface EventIndex {
     /** Adds an entry, and completes when every later read will find it. */
     CompletableFuture<Boolean> add(IndexEntry entry);
 
-    /** Returns the last closed second of a type. */
     CompletableFuture<Long> readLastClosedSecond(String type);
 
     /** Closes the seconds of a type up to {@code second}, and completes when every later read will see that. */
     CompletableFuture<Boolean> closeUpTo(String type, long second);
 
-    /** Returns the first seconds with entries in a range, whose ends are included. One call covers at most one calendar day. */
+    /**
+     * Returns the first seconds with entries in a range, whose ends are included. One call covers at most one calendar
+     * day.
+     */
     CompletableFuture<SecondsPage> findNonEmptySeconds(String type, long fromSecond, long toSecond);
 }

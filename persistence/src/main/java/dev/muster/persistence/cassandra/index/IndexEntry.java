@@ -6,20 +6,23 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * Events that one entity stores together, and the second under which the {@link EventIndex} lists them.
+ * An entry of the {@link EventIndex}: the sequence numbers of one atomic write, and the second under which it is
+ * indexed.
  *
- * <p>The cell timestamp of the row says how the entry came about, so that the table needs no further column:
+ * <p>The cell timestamp of the row encodes the kind of entry, so that the table needs no additional column:
  *
  * <ul>
- *   <li>An <b>announcement</b> precedes a fenced write. Its timestamp is one day after its second, in microseconds, plus the last six
- *       digits of the writer's epoch. So a stale owner cannot overwrite the entry of its successor.
- *   <li>A <b>repetition</b> is added by recovery. Its timestamp is the time of the original write in milliseconds.
- *   <li>Any other entry has a timestamp near its second, in microseconds. Unfenced types and earlier releases write those.
+ *   <li>An <b>announcement</b> precedes a fenced write. Its timestamp is one day after its second, in microseconds,
+ *       plus the last six digits of the writer's epoch. A stale owner therefore cannot overwrite the entry of its
+ *       successor.
+ *   <li>A <b>reindexed</b> entry is added by recovery. Its timestamp is the time of the original write in milliseconds.
+ *   <li>Any other entry has a timestamp near its second, in microseconds. Unfenced types and earlier releases write
+ *       those.
  * </ul>
  */
 public record IndexEntry(
         long second, String persistenceId, long firstSequenceNr, long lastSequenceNr, long cellTimestamp) {
-    /** The order within a second. */
+    /** The order of entries within a second. */
     public static final Comparator<IndexEntry> ORDER =
             Comparator.comparing(IndexEntry::persistenceId).thenComparing(IndexEntry::firstSequenceNr);
 
@@ -56,7 +59,7 @@ public record IndexEntry(
         return cellTimestamp == announcementTimestamp(second, epoch);
     }
 
-    /** Returns the second of the original write if this is a repetition. */
+    /** Returns the second of the original write if this is a reindexed entry. */
     public OptionalLong originalSecond() {
         return cellTimestamp < MIN_MICROS ? OptionalLong.of(cellTimestamp / 1000) : OptionalLong.empty();
     }

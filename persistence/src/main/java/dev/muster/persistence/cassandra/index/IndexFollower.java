@@ -11,18 +11,22 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Finds the closed seconds of one type that have entries, for all readers of a node. Thread safe.
+ * Follows the event index of one entity type and returns the closed seconds that have entries. All readers of a node
+ * share one instance. Thread safe.
  *
- * <p>While a reader waits, the follower polls once a second for new entries. If there are any, it closes the seconds that
- * are over and waits until every writer has noticed that or has finished its entry.
+ * <p>While a reader waits, the follower polls once a second for new entries. If there are any, it closes the seconds
+ * that are over and waits until every writer has noticed that or has finished its entry.
  *
- * <p>Entries can lie in the future, because a node of an earlier release with a fast clock has written them or has closed
- * future seconds. Seconds then serve as a logical clock. Writers move to the next second when theirs is closed, so the
- * follower closes a future second only {@link #FUTURE_CLOSE_DELAY} after it has seen entries there. However many nodes
- * read, the logical clock therefore runs slower than real time, which catches up.
+ * <p>Entries can lie in the future, because a node of an earlier release with a fast clock has written them or has
+ * closed future seconds. Seconds then serve as a logical clock. Writers move to the next second when theirs is closed,
+ * so the follower closes a future second only {@link #FUTURE_CLOSE_DELAY} after it has seen entries there. However many
+ * nodes read, the logical clock therefore runs slower than real time, which catches up.
  */
 public final class IndexFollower {
-    /** Longer than a writer trusts its view of the closed seconds, even if its clock runs slow. */
+    /**
+     * The wait between closing a second and reading it. It exceeds the time for which a writer caches the last closed
+     * second, even if the writer's clock runs slow.
+     */
     static final Duration CLOSE_PROPAGATION_DELAY = IndexWriter.CLOSED_SECOND_TTL.plusMillis(50);
 
     private static final Duration FUTURE_CLOSE_DELAY = Duration.ofMillis(1500);
@@ -50,7 +54,11 @@ public final class IndexFollower {
 
     private record ObservedSecond(long second, long nanos) {}
 
-    /** @param idleInterval how often seconds without entries are closed, which bounds the range of each poll */
+    /**
+     * Creates a follower for one entity type.
+     *
+     * @param idleInterval how often seconds without entries are closed, which bounds the range of each poll
+     */
     public IndexFollower(EventIndex index, AsyncClock clock, String type, Duration idleInterval) {
         this.index = index;
         this.clock = clock;
@@ -114,7 +122,9 @@ public final class IndexFollower {
                 .thenCompose(target -> target < fromSecond ? completedFuture(true) : closeUpTo(target));
     }
 
-    /** Returns a future second that was seen long enough ago to be closed, or {@link #NONE}, and remembers the next one. */
+    /**
+     * Returns a future second that was seen long enough ago to be closed, or {@link #NONE}, and remembers the next one.
+     */
     private long takeDueFutureSecond(long lastNonEmptySecond, long nowSecond) {
         ObservedSecond seen = futureSecond;
         if (seen != null && clock.nanos() - seen.nanos() < FUTURE_CLOSE_DELAY.toNanos()) {
@@ -134,7 +144,8 @@ public final class IndexFollower {
                 .thenCompose(propagated -> index.readLastClosedSecond(type))
                 .thenApply(stored -> {
                     if (stored
-                            < second) { // Writers would not see the closing either, and their events would be missed.
+                            // Writers would not see the second as closed either, so their events would be missed.
+                            < second) {
                         throw new IllegalStateException(
                                 "The table news_closed was modified externally: expected " + second + " for [" + type
                                         + "], but found " + stored + ". Restart the reader from its last offset.");

@@ -8,16 +8,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Adds entries to the {@link EventIndex}. An entry counts once its second was still open after it was written; otherwise
- * it is written again under a later second. Thread safe.
+ * Adds entries to the {@link EventIndex}. An entry is valid only if its second was still open after it was written;
+ * otherwise it is written again under a later second. Thread safe.
  *
- * <p>A fenced write is announced before it is made, so a node that dies between the two leaves no event without an entry.
+ * <p>A fenced write is announced before it is made, so a node that dies between the two steps leaves no event without
+ * an entry.
  *
- * <p>Not every write asks whether its second is open: an answer is trusted for {@link #CLOSED_SECOND_TTL}, and a reader waits longer
- * than that between closing a second and reading it.
+ * <p>To save requests, the last closed second is cached for {@link #CLOSED_SECOND_TTL}. That is safe because a reader
+ * waits longer than that between closing a second and reading it.
  */
 public final class IndexWriter {
-    /** For how long the answer to which second is closed may be used. */
+    /** How long the last closed second may be cached. */
     static final Duration CLOSED_SECOND_TTL = Duration.ofMillis(200);
 
     private final EventIndex index;
@@ -30,22 +31,25 @@ public final class IndexWriter {
     }
 
     /**
-     * A question for the last closed second of a type.
+     * A cached, possibly pending query for the last closed second of an entity type.
      *
-     * @param previousResult the answer to the question before
+     * @param previousResult the result of the previous query
      */
     private record ClosedSecondQuery(long startNanos, long previousResult, CompletableFuture<Long> closed) {
         boolean isValid(long nowNanos) {
             return nowNanos - startNanos < CLOSED_SECOND_TTL.toNanos() && !closed.isCompletedExceptionally();
         }
 
-        /** As far as is known by now. */
+        /** Returns this query's result if it is available, and the previous result otherwise. */
         long latestResult() {
             return closed.isCompletedExceptionally() ? previousResult : closed.getNow(previousResult);
         }
     }
 
-    /** Lists events that are about to be written under the fence {@code epoch}. Readers wait for the outcome of that write. */
+    /**
+     * Indexes events that are about to be written under the fence {@code epoch}. Readers wait for the outcome of that
+     * write.
+     */
     public CompletableFuture<IndexEntry> announce(
             WriteClock writeClock, long firstSequenceNr, long lastSequenceNr, long epoch) {
         long second = chooseOpenSecond(writeClock, 0);
@@ -55,22 +59,28 @@ public final class IndexWriter {
                 0);
     }
 
-    /** Lists announced events again if their second was closed during the write, because readers of earlier releases do not wait. */
+    /**
+     * Indexes announced events again if their second was closed during the write, because readers of earlier releases
+     * do not wait.
+     */
     public CompletableFuture<IndexEntry> confirmAnnouncement(WriteClock writeClock, IndexEntry announced) {
         return moveIfClosed(writeClock, announced, 0);
     }
 
-    /** Lists the events of an unfenced write while {@code write} stores them, and completes when both are done. */
+    /** Indexes the events of an unfenced write in parallel with the write, and completes when both are done. */
     public CompletableFuture<IndexEntry> addDuringWrite(
             WriteClock writeClock, long firstSequenceNr, long lastSequenceNr, CompletableFuture<Boolean> write) {
         IndexEntry entry = IndexEntry.unfenced(
                 chooseOpenSecond(writeClock, 0), writeClock.persistenceId(), firstSequenceNr, lastSequenceNr);
-        // In this order, because the failure of the write matters more to the caller if both fail.
+        // The write comes first so that its failure is the one reported if both fail.
         return write.thenCombine(index.add(entry), (stored, added) -> entry)
                 .thenCompose(added -> moveIfClosed(writeClock, added, 0));
     }
 
-    /** Lists the last write of a recovered entity again, because it may have been unfenced or made by an earlier release. */
+    /**
+     * Indexes the last write of a recovered entity again, because it may have been unfenced or made by an earlier
+     * release.
+     */
     public CompletableFuture<IndexEntry> reindex(
             WriteClock writeClock, long firstSequenceNr, long lastSequenceNr, long storedMillis) {
         long second = chooseOpenSecond(writeClock, 0);
@@ -92,7 +102,7 @@ public final class IndexWriter {
                         : add(writeClock, entry.movedTo(chooseOpenSecond(writeClock, moveCount + 1)), moveCount + 1));
     }
 
-    /** If seconds are closed faster than an entry can be written, a later one gives more time. */
+    /** Moves further ahead after repeated attempts, in case seconds are closed faster than an entry can be written. */
     private long chooseOpenSecond(WriteClock writeClock, int moveCount) {
         long open = Math.max(
                 clock.millis() / 1000, getOrRefreshQuery(writeClock.type()).latestResult() + 1);

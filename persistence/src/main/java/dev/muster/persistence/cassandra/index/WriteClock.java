@@ -1,8 +1,8 @@
 package dev.muster.persistence.cassandra.index;
 
 /**
- * Keeps the writes of one persistence id in order: each has a later time than the one before, also across owners, and
- * stands in no earlier second of the {@link EventIndex}. Thread safe.
+ * Assigns monotonic timestamps and index seconds to the writes of one persistence id. Each write gets a later timestamp
+ * than the previous one, even across owners, and never an earlier second of the {@link EventIndex}. Thread safe.
  */
 public final class WriteClock {
     private final String persistenceId;
@@ -21,18 +21,18 @@ public final class WriteClock {
         return EventIndex.typeOf(persistenceId);
     }
 
-    /** The time of the next write. */
+    /** Returns the timestamp for the next write. */
     public synchronized long nextMillis(long nowMillis) {
         lastMillis = Math.max(Math.max(lastMillis + 1, nowMillis), lastSecond * 1000);
         return lastMillis;
     }
 
-    /** Another owner has written up to this time. */
+    /** Advances the clock to the timestamp of the previous owner's last write. */
     public synchronized void advanceTo(long millis) {
         lastMillis = Math.max(lastMillis, millis);
     }
 
-    /** The second under which to list the last write, not before {@code earliestSecond}. */
+    /** Returns the second under which to index the latest write, which is at least {@code earliestSecond}. */
     synchronized long assignIndexSecond(long earliestSecond) {
         lastSecond = Math.max(Math.max(lastSecond, earliestSecond), lastMillis / 1000);
         return lastSecond;

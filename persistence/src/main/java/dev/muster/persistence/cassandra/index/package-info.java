@@ -1,4 +1,7 @@
-/** Which entities have stored events in which second, so that all events of a type can be read in order. */
+/**
+ * The event index, which records which entities stored events in which second, so that all events of an entity type can
+ * be read in order.
+ */
 @NullMarked
 package dev.muster.persistence.cassandra.index;
 

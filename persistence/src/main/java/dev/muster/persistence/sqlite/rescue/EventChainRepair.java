@@ -12,17 +12,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the events that could be rescued behind each other again, and finds out what is missing: each event knows the one before it, and each
- * entity its last one.
+ * Relinks the event chains in a rescued journal, and reports the missing data. Each event points to the previous one of
+ * its entity and each entity to its last event, so a broken link reveals which events were lost.
  */
 final class EventChainRepair {
-    /** Tables that are there only while a journal is rescued. */
+    /** Temporary tables for the index entries found in the damaged file. They exist only during a rescue. */
     static final List<String> TEMP_TABLES = List.of(
             "CREATE TEMP TABLE key (persistence_id, number, PRIMARY KEY (number, persistence_id)) WITHOUT ROWID", """
             CREATE TEMP TABLE snapshot_key (persistence_id, sequence_nr, number,
                 PRIMARY KEY (persistence_id, sequence_nr)) WITHOUT ROWID""");
 
-    /** Those before one that says so are deleted, even if they are still there; and the same event may have come twice. */
+    /** Removes events that a later tombstone covers and events that were found twice, then computes the new links. */
     private static final List<String> CLEAN_UP = List.of(
             """
             CREATE TEMP TABLE deleted AS
@@ -47,7 +47,10 @@ final class EventChainRepair {
             SELECT entity, max(ordinal) AS ordinal, sequence_nr FROM link GROUP BY entity""",
             "CREATE INDEX temp.tail_of ON tail (entity)");
 
-    /** Snapshots of another form of an entity's state stand under its id with {@code #2} behind the name of its type. */
+    /**
+     * Finds missing ranges of events, and whether a snapshot covers each. Snapshots of another schema of an entity's
+     * state are stored under its id with {@code #2} appended to the type name.
+     */
     private static final String GAPS = """
             SELECT persistence_id, first, last,
                 last <= (SELECT max(sequence_nr) FROM snapshot WHERE snapshot.persistence_id IN (entity.persistence_id,
@@ -90,7 +93,7 @@ final class EventChainRepair {
         this.losses = losses;
     }
 
-    /** Mends a journal into which all rows were copied, and says what it lacks. */
+    /** Repairs a journal into which all readable rows have been copied, and adds the missing data to {@code losses}. */
     static void repairAll(Connection journal, RescueLosses losses) throws SQLException {
         try (Statement statement = journal.createStatement()) {
             EventChainRepair repair = new EventChainRepair(journal, statement, losses);
@@ -101,7 +104,10 @@ final class EventChainRepair {
         }
     }
 
-    /** An entity whose own row is gone may still have its name in the index, which is the same as that of states. */
+    /**
+     * Recreates missing entity rows. The persistence id may survive in an index entry, but those look the same as the
+     * index entries of states.
+     */
     private void restoreEntityRows() throws SQLException {
         List<Long> orphanedKeys = new ArrayList<>();
         try (ResultSet rows = statement.executeQuery(
@@ -126,7 +132,7 @@ final class EventChainRepair {
         }
     }
 
-    /** Nothing if there is none, or more than one that it could be. */
+    /** Returns null unless exactly one index entry matches. */
     private @Nullable String findPersistenceId(long entityKey) throws SQLException {
         try (ResultSet ids =
                 statement.executeQuery(LOST_KEYS.replace("ORDER BY", "AND number = " + entityKey + " ORDER BY"))) {

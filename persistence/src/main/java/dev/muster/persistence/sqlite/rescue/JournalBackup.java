@@ -8,26 +8,29 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.function.Function;
 
-/** Copies a journal that may be in use. */
+/** Creates a verified, consistent backup of a journal that may be in use. */
 public final class JournalBackup {
     private JournalBackup() {}
 
     /**
-     * Makes a copy of what is stored at this moment. Writers do not wait for it, nor it for them.
+     * Copies a point-in-time view of the journal. The backup and the writers do not block each other.
      *
-     * @return what the copy has
-     * @throws IllegalArgumentException if there is nothing to copy, or no place for it; then nothing is made
+     * @return the inspection of the copy
+     * @throws IllegalArgumentException if the journal is empty or damaged, or the copy cannot be written; no file is
+     *     created in that case
      */
     static JournalInspection create(Path journal, Path copy) {
         return create(journal, copy, failed -> JournalInspection.unreadableException(journal, failed));
     }
 
     /**
-     * The same in a process that has the journal open. There only SQLite may open the file, also to explain a failure: whoever closes it gives up the locks of
-     * the whole process.
+     * Creates a backup from within a process that has the journal open. In such a process only SQLite may open the
+     * file, even to diagnose a failure, because closing any descriptor of a file releases all POSIX locks that the
+     * process holds on it.
      *
-     * @return what the copy has, for people
-     * @throws IllegalArgumentException if there is nothing to copy, or no place for it; then nothing is made
+     * @return a human-readable summary of the copy's contents
+     * @throws IllegalArgumentException if the journal is empty or damaged, or the copy cannot be written; no file is
+     *     created in that case
      */
     public static String createFromRunningNode(Path journal, Path copy) {
         return create(
@@ -62,7 +65,10 @@ public final class JournalBackup {
         }
     }
 
-    /** SQLite's own backup begins anew with each commit of another process, and would not end on a busy file. */
+    /**
+     * Uses VACUUM INTO, because SQLite's backup API restarts after every commit of another process and would never
+     * finish on a busy file.
+     */
     private static void vacuumInto(Path journal, Path copy) throws SQLException {
         try (Connection connection = ReadOnlyAccess.open(journal);
                 Statement statement = connection.createStatement()) {

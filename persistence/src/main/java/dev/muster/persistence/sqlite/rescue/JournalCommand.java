@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.ParameterException;
 
-/** {@code ./muster ctl journal}: backs up, checks and rescues the file in which the nodes of one machine keep events and states. */
+/**
+ * Implements {@code ./muster ctl journal}, which backs up, checks and rescues the SQLite file in which the nodes of one
+ * machine store events and states.
+ */
 public final class JournalCommand {
     private static final String USAGE = """
             usage: muster ctl journal COMMAND [--data FOLDER]
@@ -21,18 +24,21 @@ public final class JournalCommand {
     private JournalCommand() {}
 
     /**
-     * Exit codes: 0 if all is well, 1 if the file is damaged or something could not be rescued, 2 if there is nothing to work with.
+     * Runs the command and exits the JVM: with 0 on success, 1 if the file is damaged or empty or the rescue lost data,
+     * and 2 if the arguments are invalid or the file is unusable.
      *
-     * @param arguments see the usage
+     * @param arguments {@code backup FILE}, {@code check [FILE]} or {@code rescue DAMAGED NEW}, optionally with
+     *     {@code --data FOLDER}
      */
     public static void main(String[] arguments) throws Exception {
         StoreCommandResult.runAndExit(() -> run(List.of(arguments), System.getenv()));
     }
 
     /**
-     * Does what the arguments say.
+     * Runs the command without exiting.
      *
-     * @throws IllegalArgumentException if they make no sense, or the file is none to work with; then nothing was changed
+     * @throws IllegalArgumentException if the arguments are invalid or the file is unusable; nothing is changed in that
+     *     case
      */
     static StoreCommandResult run(List<String> arguments, Map<String, String> environment) {
         DataOption data = new DataOption(environment);

@@ -15,14 +15,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a journal's file has, and whether it is sound. It may be in use, and is not changed.
+ * The result of an integrity check of a journal file, with counts of its contents. The check is read-only, and the file
+ * may be in use.
  *
- * @param entities that have events
- * @param events that are not deleted
- * @param snapshots of entities
- * @param states of entities that keep no events
- * @param sequenceGaps events that do not follow the one before them of the same entity, as one was rejected or could not be rescued
- * @param faults what is wrong with it, the first ones; none if it is sound. Otherwise nothing is counted
+ * @param entities the number of entities that have events
+ * @param events the number of events that are not deleted
+ * @param snapshots the number of snapshots
+ * @param states the number of durable states
+ * @param sequenceGaps the number of events whose predecessor is missing, because it was rejected or could not be
+ *     rescued
+ * @param faults the first few integrity errors, or empty if the file is intact. If there are any, all counts are 0
  */
 record JournalInspection(
         long entities, long events, long snapshots, long states, long sequenceGaps, List<String> faults) {
@@ -43,9 +45,10 @@ record JournalInspection(
             WHERE event.payload IS NOT NULL AND event.sequence_nr > coalesce(former.sequence_nr, 0) + 1""";
 
     /**
-     * Reads the whole file.
+     * Reads and checks the whole file.
      *
-     * @throws IllegalArgumentException if it is not a journal, or one that cannot be read: one sentence that says why and what to do
+     * @throws IllegalArgumentException if it is not a journal or is unreadable; the message gives the cause and the
+     *     remedy
      */
     static JournalInspection inspect(Path file) {
         ReadOnlyAccess.requireNonEmptyFile(file);
@@ -69,20 +72,19 @@ record JournalInspection(
         }
     }
 
-    /** Nobody has stored anything in it. */
     boolean isEmpty() {
         return events == 0 && snapshots == 0 && states == 0;
     }
 
-    /** The numbers, for people. */
+    /** Returns the counts as a human-readable phrase. */
     String describeCounts() {
         return events + " events of " + entities + " entities, " + snapshots + " snapshots, " + states + " states";
     }
 
     /**
-     * Refuses another application's file, and one of a version that this release does not read, by what its header says.
+     * Checks the header fields, and rejects a file of another application or of an unsupported version.
      *
-     * @throws IllegalArgumentException one sentence that says which, and what to do
+     * @throws IllegalArgumentException if the file is not compatible; the message gives the cause and the remedy
      */
     static void requireCompatible(Path file, long applicationId, long version) {
         if (applicationId != APPLICATION_ID) {
@@ -103,14 +105,13 @@ record JournalInspection(
                 file, queryLong(statement, "PRAGMA application_id"), queryLong(statement, "PRAGMA user_version"));
     }
 
-    /** What to say of a file that SQLite does not read. */
     static IllegalArgumentException unreadableException(Path file, SQLException failed) {
         return new IllegalArgumentException(
                 "[" + file + "] " + diagnose(file, failed) + "; muster ctl journal rescue saves what can still be read",
                 failed);
     }
 
-    /** SQLite itself says only that a file is malformed. */
+    /** Diagnoses the file from its header, because SQLite itself reports only that it is malformed. */
     private static String diagnose(Path file, SQLException failed) {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             ByteBuffer header = WalFrames.readBytes(channel, 0, HEADER_BYTES);
@@ -126,7 +127,6 @@ record JournalInspection(
         }
     }
 
-    /** Whether a file that begins so is one of SQLite. */
     static boolean isSqliteHeader(ByteBuffer header) {
         return header.limit() >= HEADER_BYTES
                 && US_ASCII.decode(header.slice(0, MAGIC.length())).toString().equals(MAGIC);
@@ -141,7 +141,7 @@ record JournalInspection(
         } catch (SQLException damaged) {
             if (faults.isEmpty()) {
                 throw damaged;
-            } // otherwise it has named the page that ended it
+            } // Otherwise the check has already reported the page that aborted it.
         }
         faults.remove("ok");
         long brokenLinks = faults.isEmpty() ? queryLong(statement, COUNT_BROKEN_LINKS) : 0;

@@ -15,20 +15,21 @@ import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConfig;
 
 /**
- * Copies every row that can still be read from a damaged journal into a new one. It looks at each page by itself, so that what stands behind a
- * damaged page is found, too; and where a row is gone, at the indexes, which have its key.
+ * Copies every readable row of a damaged journal into a new one. It reads each page independently, so it also finds
+ * rows that are reachable only through a damaged page. If a row is lost, its key is taken from the indexes.
  *
- * @param saved what the new journal has
- * @param losses what it lacks
+ * @param saved the contents of the new journal
+ * @param losses the data that could not be rescued
  */
 record JournalRescue(JournalInspection saved, RescueLosses losses) {
     private static final int VERSION_OFFSET = 60;
     private static final int APPLICATION_ID_OFFSET = 68;
 
     /**
-     * Makes the new journal. The damaged one is not changed, and may be in use.
+     * Creates the new journal. The damaged one is not modified and may be in use.
      *
-     * @throws IllegalArgumentException if there is nothing to save, or no place for it; then nothing is made
+     * @throws IllegalArgumentException if nothing can be rescued or the target cannot be written; no file is created in
+     *     that case
      */
     static JournalRescue run(Path damaged, Path target) {
         ReadOnlyAccess.requireNonEmptyFile(damaged);
@@ -55,8 +56,9 @@ record JournalRescue(JournalInspection saved, RescueLosses losses) {
     }
 
     /**
-     * While somebody reads, SQLite leaves what the log has in its place, and so what is read page by page is of one moment. Nobody writes to a
-     * file that has no log, or that SQLite cannot open.
+     * Opens a read transaction, which stops SQLite from overwriting the write-ahead log, so that the raw page reads see
+     * one consistent state. Returns null if the file has no log or SQLite cannot open it, in which case there can be no
+     * writer.
      */
     private static @Nullable Connection beginReadTransaction(Path damaged) throws SQLException {
         if (Files.notExists(JournalFiles.walPathOf(damaged))) {
@@ -74,7 +76,7 @@ record JournalRescue(JournalInspection saved, RescueLosses losses) {
         }
     }
 
-    /** Where the beginning is damaged, what is found behind it tells. */
+    /** Skips the check if the header is damaged. The rows found in the file then determine whether it is a journal. */
     private static void requireCompatible(Path damaged, RawPageFile pages) {
         ByteBuffer header = pages.readPage(1);
         if (header != null && JournalInspection.isSqliteHeader(header)) {
@@ -87,7 +89,8 @@ record JournalRescue(JournalInspection saved, RescueLosses losses) {
         JournalConnection.open(SqliteSettings.of(target)).close();
         try (Connection journal = SqliteConnections.open(target, new SQLiteConfig());
                 Statement statement = journal.createStatement()) {
-            statement.execute("PRAGMA synchronous = OFF"); // it gets its name once it is on the disk
+            // Safe, because the file is synced before it gets its final name.
+            statement.execute("PRAGMA synchronous = OFF");
             for (String table : EventChainRepair.TEMP_TABLES) {
                 statement.execute(table);
             }

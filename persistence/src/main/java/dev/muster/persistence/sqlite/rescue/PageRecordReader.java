@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records on single pages, whatever became of the pages around them: "Database File Format", sections 1.6 (pages and cells) and 2 (records).
- * Checks every length against what is there. Not thread safe.
+ * Decodes the records on individual b-tree pages, regardless of damage to other pages; see "Database File Format",
+ * sections 1.6 (pages and cells) and 2 (records). Every length is checked against the available data. Not thread safe.
  */
 final class PageRecordReader {
     private static final int FILE_HEADER_BYTES = 100;
@@ -22,19 +22,20 @@ final class PageRecordReader {
     private static final int TABLE_LEAF = 13;
 
     /**
-     * What one row of a table or one entry of an index has.
+     * A decoded table row or index entry.
      *
-     * @param rowId the row's number; 0 in an index
-     * @param values numbers, texts, bytes and nulls; a column that is the row's number is null
+     * @param rowId the rowid, or 0 for an index entry
+     * @param values the column values: numbers, strings, byte arrays and nulls. A column that is an alias of the rowid
+     *     is null
      */
     record PageRecord(boolean isTableRow, long rowId, List<@Nullable Object> values) {}
 
-    /** Who gets the records. */
+    /** Receives the decoded records. */
     interface RecordSink {
         void accept(PageRecord record) throws SQLException;
     }
 
-    /** The bytes that make no sense. */
+    /** Thrown when a cell cannot be decoded. */
     private static final class DamagedException extends RuntimeException {
         DamagedException() {
             super("damaged", null, false, false);
@@ -42,19 +43,19 @@ final class PageRecordReader {
     }
 
     private final RawPageFile file;
-    /** Pages that records or trees use. */
+    /** The pages that were read successfully, as b-tree pages or overflow pages. */
     private final BitSet used = new BitSet();
 
     PageRecordReader(RawPageFile file) {
         this.file = file;
     }
 
-    /** Whether the page was read as part of a tree, or has what did not fit onto one. */
+    /** Returns whether the page was read successfully, as a b-tree page or an overflow page. */
     boolean isUsed(int page) {
         return used.get(page);
     }
 
-    /** Gives the records on a page that are whole; none if it is not of a tree. */
+    /** Passes the intact records of a page to {@code sink}. Does nothing if the page is not a b-tree page. */
     void readPage(int pageNumber, RecordSink sink) throws SQLException {
         ByteBuffer page = file.readPage(pageNumber);
         if (page == null) {
@@ -77,7 +78,7 @@ final class PageRecordReader {
         }
     }
 
-    /** Whether it made sense. */
+    /** Returns whether the cell could be decoded. */
     private boolean readCell(ByteBuffer page, int cellOffset, int type, RecordSink sink) throws SQLException {
         PageRecord record;
         try {
@@ -100,7 +101,10 @@ final class PageRecordReader {
         return new PageRecord(isTableRow, rowId, decodeValues(readPayload(cursor, length, isTableRow)));
     }
 
-    /** What fits onto the page, and the rest from others, each with the number of the next in front. */
+    /**
+     * Assembles a cell's payload from the part on its page and its overflow pages, each of which starts with the number
+     * of the next.
+     */
     private ByteBuffer readPayload(ByteBuffer cursor, long length, boolean isTableRow) {
         int usable = file.pageBytes();
         require(length > 0 && length <= (long) file.pageCount() * usable && length <= Integer.MAX_VALUE - 8);
@@ -119,7 +123,9 @@ final class PageRecordReader {
         return payload.flip();
     }
 
-    /** Ends soon where the bytes make no sense, before there is memory for all that they promise. */
+    /**
+     * Collects the overflow pages first, so that a corrupt length fails before a buffer of that length is allocated.
+     */
     private void readOverflowPages(int firstPage, long length, List<ByteBuffer> parts) {
         BitSet chain = new BitSet();
         int next = firstPage;
@@ -182,7 +188,7 @@ final class PageRecordReader {
         return value;
     }
 
-    /** Seven bits a byte, the highest first; the ninth byte has eight. */
+    /** Reads a big-endian varint with seven bits per byte, except that the ninth byte contributes eight. */
     private static long readVarint(ByteBuffer buffer) {
         long value = 0;
         for (int i = 0; i < 8; i++) {

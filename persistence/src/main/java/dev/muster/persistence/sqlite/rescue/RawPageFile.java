@@ -12,11 +12,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pages of a SQLite file and its log as the last commit left them, read without SQLite, which gives up where a page leads to a damaged
- * one. Changes nothing.
+ * Reads the pages of a SQLite file and its write-ahead log as of the last commit. It bypasses SQLite, which aborts when
+ * it reaches a damaged page. Read-only.
  */
 final class RawPageFile implements AutoCloseable {
-    /** What our files are made with, for one whose own header is gone. */
+    /** The page size of Muster's journals, assumed if the file's header is lost. */
     private static final int DEFAULT_PAGE_BYTES = 4096;
 
     private static final int HEADER_BYTES = 100;
@@ -32,7 +32,8 @@ final class RawPageFile implements AutoCloseable {
     private RawPageFile(FileChannel file, @Nullable FileChannel walFile) throws IOException {
         this.file = file;
         this.walFile = walFile;
-        this.wal = WalFrames.parse(walFile == null ? file : walFile); // the file itself is no log, and so has none
+        // The database file is not a valid log, so it parses as an empty one.
+        this.wal = WalFrames.parse(walFile == null ? file : walFile);
         int declared = WalFrames.readBytes(file, 0, HEADER_BYTES).limit() < HEADER_BYTES ? 0 : readDeclaredPageSize();
         this.pageBytes =
                 wal.pageBytes() > 0 ? wal.pageBytes() : isValidPageSize(declared) ? declared : DEFAULT_PAGE_BYTES;
@@ -55,7 +56,7 @@ final class RawPageFile implements AutoCloseable {
         return bytes >= 512 && bytes <= 65_536 && Integer.bitCount(bytes) == 1;
     }
 
-    /** How many there are; the first is 1. */
+    /** Returns the number of pages. Page numbers start at 1. */
     int pageCount() {
         return pageCount;
     }
@@ -64,22 +65,25 @@ final class RawPageFile implements AutoCloseable {
         return pageBytes;
     }
 
-    /** Whether nothing is on it any more; SQLite keeps such pages to use them again. */
+    /** Returns whether the page is on SQLite's freelist. */
     boolean isOnFreelist(int pageNumber) {
         return freePages.get(pageNumber);
     }
 
-    /** Whether it is the one that SQLite never writes to, as its locks are at that place of the file. */
+    /** Returns whether this is the lock-byte page, which SQLite never writes to. */
     boolean isLockBytePage(int pageNumber) {
         return pageNumber == LOCK_BYTE / pageBytes + 1;
     }
 
-    /** Gives pages also from behind damage in the log from now on, which SQLite passes over, and says which these are. */
+    /**
+     * Makes the pages after a damaged frame of the write-ahead log visible from now on, and returns their numbers.
+     * SQLite itself ignores them.
+     */
     Set<Integer> includeWalFramesAfterDamage() {
         return wal.includeFramesAfterDamage();
     }
 
-    /** A whole page; null if it is not there or the disk does not give it. */
+    /** Returns a complete page, or null if it is missing or unreadable. */
     @Nullable
     ByteBuffer readPage(int pageNumber) {
         if (pageNumber < 1 || pageNumber > pageCount) {
@@ -108,7 +112,9 @@ final class RawPageFile implements AutoCloseable {
         return declared == 1 ? 65_536 : declared;
     }
 
-    /** "Database File Format", section 1.5: trunk pages, each with the number of the next and those of free ones. */
+    /**
+     * Reads the freelist, a chain of trunk pages that each list free pages; see "Database File Format", section 1.5.
+     */
     private void readFreelist() {
         ByteBuffer first = readPage(1);
         int trunk = first == null ? 0 : first.getInt(32);

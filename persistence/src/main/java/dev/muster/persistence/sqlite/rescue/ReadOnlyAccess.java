@@ -10,8 +10,8 @@ import java.sql.SQLException;
 import org.sqlite.SQLiteConfig;
 
 /**
- * Connections that change nothing. Beside a log that nobody has open, SQLite leaves a {@code -shm} file, which it makes anew whenever it needs
- * one.
+ * Opens read-only connections to a journal. If a write-ahead log exists that no process has open, SQLite leaves a
+ * {@code -shm} file behind. That is harmless, because SQLite recreates the file whenever it needs one.
  */
 final class ReadOnlyAccess {
     private ReadOnlyAccess() {}
@@ -20,15 +20,15 @@ final class ReadOnlyAccess {
     static Connection open(Path file) throws SQLException {
         SQLiteConfig config = new SQLiteConfig();
         config.setReadOnly(true);
-        // Whoever has it open has a log, if an empty one; without it nobody writes.
+        // An open database always has a write-ahead log, even if it is empty. Without one, there can be no writer.
         String uriParameters = Files.exists(JournalFiles.walPathOf(file)) ? "" : "?immutable=1";
         return SqliteConnections.open(file, file.toUri() + uriParameters, config);
     }
 
     /**
-     * Refuses what is no file or has nothing in it.
+     * Rejects a path that is missing, not a regular file, or empty.
      *
-     * @throws IllegalArgumentException one sentence that says which
+     * @throws IllegalArgumentException if so; the message names the case
      */
     static void requireNonEmptyFile(Path file) {
         try {

@@ -3,7 +3,10 @@ package dev.muster.persistence.sqlite.rescue;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What could not be rescued, for people. Names the first 100 and counts the rest. Not thread safe. */
+/**
+ * A human-readable list of the data that could not be rescued. It lists the first 100 items and counts the rest. Not
+ * thread safe.
+ */
 final class RescueLosses {
     private static final int MAX_LISTED = 100;
 
@@ -21,7 +24,7 @@ final class RescueLosses {
         return count == 0;
     }
 
-    /** One a line. */
+    /** Returns one loss per line. */
     @Override
     public String toString() {
         String rest = count > listed.size() ? "\n  and " + (count - listed.size()) + " more" : "";

@@ -8,11 +8,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Puts records into the tables of a new journal. Not thread safe. */
+/** Inserts rescued records into the matching tables of a new journal. Not thread safe. */
 final class RowCopier implements PageRecordReader.RecordSink {
     /**
-     * Where a record belongs, by its columns, which no two tables have alike: {@code -} is the number of the row, {@code I} a number, {@code T} a
-     * text, {@code *} anything. The same row may come twice, if the list of free pages is damaged; then the newer one counts.
+     * Identifies a record's table by its column types, which differ between all tables. In a pattern, {@code -} is the
+     * rowid, {@code I} an integer, {@code T} a text and {@code *} any type. A row can be found twice if the freelist is
+     * damaged, in which case the newer version wins.
      */
     private enum TargetTable {
         EVENT(
@@ -33,9 +34,9 @@ final class RowCopier implements PageRecordReader.RecordSink {
                     serializer_manifest = excluded.serializer_manifest, payload = excluded.payload
                 WHERE excluded.revision > revision"""),
         STORE(true, "TI", "UPDATE store SET identity = ?, ordinal = max(ordinal, ?)"),
-        /** Until the first event is stored. */
+        /** The store row before the first event, when it has no ordinal column yet. */
         NEW_STORE(true, "T", "UPDATE store SET identity = ?"),
-        /** The index of entities, and that of states. */
+        /** An entry of the persistence id index of the entity table or the state table. */
         KEY(false, "TI", "INSERT INTO key VALUES (?, ?) ON CONFLICT DO NOTHING"),
         SNAPSHOT_KEY(false, "TII", "INSERT INTO snapshot_key VALUES (?, ?, ?) ON CONFLICT DO NOTHING");
 
@@ -73,14 +74,14 @@ final class RowCopier implements PageRecordReader.RecordSink {
 
     private final Map<TargetTable, PreparedStatement> insertions = new EnumMap<>(TargetTable.class);
 
-    /** Into a journal that has the tables {@code key} and {@code snapshot_key}, too. */
+    /** Creates a copier for a journal that also has the temporary tables {@code key} and {@code snapshot_key}. */
     RowCopier(Connection journal) throws SQLException {
         for (TargetTable table : TargetTable.values()) {
             insertions.put(table, journal.prepareStatement(table.insertion));
         }
     }
 
-    /** Copies a record; passes over one of no table that has to be kept. */
+    /** Copies a record, or skips it if it matches none of the tables that are rescued. */
     @Override
     public void accept(PageRecordReader.PageRecord record) throws SQLException {
         for (Map.Entry<TargetTable, PreparedStatement> insertion : insertions.entrySet()) {

@@ -8,17 +8,18 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * A file that gets its name only once it is whole and on the disk, so that nobody takes a part of it for the whole. Never replaces one.
+ * A new file that is written under a temporary name and renamed only once it is complete and synced, so that a partial
+ * file is never mistaken for a complete one. It never replaces an existing file.
  */
 final class StagedFile implements AutoCloseable {
     private final Path path;
     private final Path tempPath;
 
     /**
-     * A file that is to be made, for the same readers as another.
+     * Creates the temporary file.
      *
-     * @param permissionSource what it is made of
-     * @throws IllegalArgumentException if there is one already, or no folder for it: one sentence that says which
+     * @param permissionSource the file whose permissions the new file gets
+     * @throws IllegalArgumentException if the target already exists or its directory does not
      */
     StagedFile(Path path, Path permissionSource) {
         this.path = path.toAbsolutePath().normalize();
@@ -37,7 +38,7 @@ final class StagedFile implements AutoCloseable {
         createTempFile(permissionSource);
     }
 
-    /** Empty, so that SQLite writes into it. */
+    /** The file must stay empty, because SQLite writes only into an empty target. */
     private void createTempFile(Path permissionSource) {
         try {
             Files.createFile(tempPath);
@@ -49,12 +50,12 @@ final class StagedFile implements AutoCloseable {
         }
     }
 
-    /** Where it is written. */
+    /** Returns the temporary path to write to. */
     Path tempPath() {
         return tempPath;
     }
 
-    /** Gives it its name. */
+    /** Syncs the file and renames it to its final name. */
     void commit() throws IOException {
         try (FileChannel written = FileChannel.open(tempPath, StandardOpenOption.WRITE)) {
             written.force(true);
@@ -62,7 +63,7 @@ final class StagedFile implements AutoCloseable {
         Files.move(tempPath, path);
     }
 
-    /** Removes what was not kept, also that of an earlier attempt. */
+    /** Deletes the temporary files, including any left by an earlier attempt. */
     @Override
     public void close() {
         try {

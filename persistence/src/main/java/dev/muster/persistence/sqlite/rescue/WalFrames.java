@@ -10,8 +10,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What the write-ahead log has of pages that are newer than those in the file: "Database File Format", section 4. SQLite passes over all that
- * stands behind a damaged frame; here it can be had, too, as each frame can be judged by its own checksum and the one before it.
+ * Parses a SQLite write-ahead log to find the pages that are newer than those in the database file; see "Database File
+ * Format", section 4. SQLite ignores everything after a damaged frame. This class can recover those frames too, because
+ * each frame can be verified from its own checksum and that of the previous frame.
  */
 final class WalFrames {
     private static final int HEADER_BYTES = 32;
@@ -22,9 +23,9 @@ final class WalFrames {
     private final int pageBytes;
     private final ByteOrder order;
     private final long salts;
-    /** Where the newest committed content of a page begins. */
+    /** Maps a page number to the file offset of its latest committed content. */
     private final Map<Integer, Long> committed = new HashMap<>();
-    /** The same for what stands behind a damaged frame. */
+    /** Maps a page number to the offset of committed content that follows a damaged frame. */
     private final Map<Integer, Long> afterDamage = new TreeMap<>();
 
     private int pageCount;
@@ -37,7 +38,9 @@ final class WalFrames {
         scanFrames(header.getLong(24));
     }
 
-    /** The frames of a log; none if it has no header that makes sense, as one that was never written to. */
+    /**
+     * Parses a write-ahead log. The result is empty if the header is invalid, as in a log that was never written to.
+     */
     static WalFrames parse(FileChannel wal) throws IOException {
         ByteBuffer header = readBytes(wal, 0, HEADER_BYTES);
         boolean isValidHeader = header.limit() == HEADER_BYTES
@@ -46,17 +49,17 @@ final class WalFrames {
         return new WalFrames(wal, isValidHeader ? header : ByteBuffer.allocate(HEADER_BYTES));
     }
 
-    /** The size of its pages; 0 if it has none. */
+    /** Returns the page size, or 0 if the log is empty. */
     int pageBytes() {
         return pageBytes;
     }
 
-    /** How many pages the file had after the last commit; 0 if the log has none. */
+    /** Returns the database's size in pages after the last commit, or 0 if the log has no commit. */
     int pageCount() {
         return pageCount;
     }
 
-    /** Uses what stands behind a damaged frame from now on, too, and says which pages that are. */
+    /** Makes the frames after a damaged one visible from now on, and returns their page numbers. */
     Set<Integer> includeFramesAfterDamage() {
         committed.putAll(afterDamage);
         return afterDamage.keySet();
@@ -66,7 +69,7 @@ final class WalFrames {
         return committed.containsKey(pageNumber);
     }
 
-    /** A page that it has. */
+    /** Reads a page for which {@link #containsPage} returns true. */
     ByteBuffer readPage(int pageNumber) throws IOException {
         return readBytes(wal, committed.getOrDefault(pageNumber, 0L), pageBytes);
     }
@@ -94,7 +97,9 @@ final class WalFrames {
         }
     }
 
-    /** Over the first eight bytes and the page, going on from the sum of the frame before. */
+    /**
+     * Computes a frame's checksum over its first eight bytes and its page, seeded with the previous frame's checksum.
+     */
     private long checksum(ByteBuffer frame, long previousChecksum) {
         ByteBuffer words = frame.duplicate().order(order);
         int first = (int) (previousChecksum >>> 32);
@@ -106,11 +111,11 @@ final class WalFrames {
         return (long) first << 32 | (second & 0xffffffffL);
     }
 
-    /** As many as there are, up to {@code length}. */
+    /** Reads up to {@code length} bytes, or fewer at the end of the file. */
     static ByteBuffer readBytes(FileChannel channel, long position, int length) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(length);
         while (bytes.hasRemaining() && channel.read(bytes, position + bytes.position()) > 0) {
-            // a read may give less than was asked for
+            // A read may return fewer bytes than requested.
         }
         return bytes.flip();
     }

@@ -1,4 +1,4 @@
-/** Backing up, checking and rescuing the journal's file, as {@code muster ctl journal} does it. */
+/** The {@code muster ctl journal} command, which backs up, checks and rescues a SQLite journal file. */
 @NullMarked
 package dev.muster.persistence.sqlite.rescue;
 

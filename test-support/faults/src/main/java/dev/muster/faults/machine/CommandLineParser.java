@@ -4,11 +4,17 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/** Reads the command line of the demo, a node of it or a simulation. Of a repeated option the last counts. Callers bring picocli. */
+/**
+ * Parses the command lines of the demo, its nodes and the simulator with picocli, which callers must have on their
+ * class path. If an option is repeated, the last value wins.
+ */
 public final class CommandLineParser {
     private CommandLineParser() {}
 
-    /** As {@link #parse}, for a main method: prints the usage if that is asked for, or what is wrong, and exits then. */
+    /**
+     * Like {@link #parse}, but for a main method. Prints the usage and exits with 0 for {@code --help}, and prints the
+     * error and exits with 2 for invalid arguments.
+     */
     public static <T> T parseOrExit(T options, String[] arguments) {
         CommandLine.Command command = options.getClass().getAnnotation(CommandLine.Command.class);
         String usage = "usage: " + command.name() + " " + command.customSynopsis()[0];
@@ -26,9 +32,9 @@ public final class CommandLineParser {
     }
 
     /**
-     * Fills in {@code options}.
+     * Populates and returns {@code options}.
      *
-     * @throws IllegalArgumentException if the arguments make no sense; the message says why
+     * @throws IllegalArgumentException if the arguments are invalid
      */
     public static <T> T parse(T options, String... arguments) {
         try {

@@ -5,10 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A command that runs if this JVM dies, however it dies, unless the will is revoked before.
+ * A shell command that runs when this JVM exits for any reason, including SIGKILL, unless the hook is closed first.
  *
- * <p>A shell waits for the end of a pipe that only this JVM holds open; the kernel closes it with the JVM. It ignores the
- * signals that a terminal sends to all its processes, so that an interrupted build is cleaned up, too. Thread safe.
+ * <p>A child shell blocks on a pipe that only this JVM holds open, and runs the command when the kernel closes that
+ * pipe. The shell ignores the signals that a terminal sends to its whole process group, so an interrupted build is
+ * cleaned up too. Thread safe.
  */
 public final class JvmDeathHook implements AutoCloseable {
     private final Process shell;
@@ -18,11 +19,11 @@ public final class JvmDeathHook implements AutoCloseable {
     }
 
     /**
-     * Leaves a will.
+     * Starts a shell that runs {@code script} when this JVM exits.
      *
-     * @param script a list of shell commands
-     * @param arguments {@code $1}, {@code $2}, ... of the script
-     * @throws IOException if there is no shell, or no process more can be started
+     * @param script the shell commands to run
+     * @param arguments the values of {@code $1}, {@code $2} and so on in the script
+     * @throws IOException if the shell cannot be started
      */
     public static JvmDeathHook register(String script, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(
@@ -34,7 +35,7 @@ public final class JvmDeathHook implements AutoCloseable {
                 .start());
     }
 
-    /** Revokes the will; again is no fault. */
+    /** Cancels the hook without running the script. Idempotent. */
     @Override
     public void close() {
         shell.destroyForcibly();

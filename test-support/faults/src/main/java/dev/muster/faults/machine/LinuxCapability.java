@@ -6,14 +6,16 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What Linux lets a process do, see capabilities(7): a container's root may be without. */
+/**
+ * The Linux capabilities that fault injection needs; see capabilities(7). Inside a container, even root may lack them.
+ */
 public enum LinuxCapability {
-    /** Network devices, routes and packet filters. */
+    /** Allows configuring network devices, routes and packet filters. */
     CAP_NET_ADMIN(12),
-    /** Namespaces and mounts. */
+    /** Allows creating namespaces and mounts. */
     CAP_SYS_ADMIN(21);
 
-    /** Where the kernel says what this process may. */
+    /** The file in which the kernel lists the capabilities of this process. */
     public static final Path PROC_SELF_STATUS = Path.of("/proc/self/status");
 
     private static final Pattern EFFECTIVE_MASK = Pattern.compile("(?m)^CapEff:\\s*([0-9a-f]{1,16})$");
@@ -24,12 +26,12 @@ public enum LinuxCapability {
         this.bit = bit;
     }
 
-    /** Whether this process has it; never, where there is no {@code /proc}. */
+    /** Returns whether this process has the capability. Always false on systems without {@code /proc}. */
     public boolean isEffective() {
         return isEffectiveIn(PROC_SELF_STATUS);
     }
 
-    /** Whether the process has it whose file {@code /proc/PID/status} this is. */
+    /** Returns whether the given {@code /proc/PID/status} file lists the capability as effective. */
     public boolean isEffectiveIn(Path statusFile) {
         try {
             Matcher mask = EFFECTIVE_MASK.matcher(Files.readString(statusFile));

@@ -6,12 +6,13 @@ import java.net.ServerSocket;
 import java.util.Optional;
 
 /**
- * A block of loopback addresses, {@code 127.A.B.1} to {@code 127.A.B.254}, that this object alone uses among all of its kind on
- * the machine: it listens at one port of the first as long as it is open. So two networks do not meet, be they of one JVM or
- * of two, of one kind or of different ones. The claim ends with the JVM, however it ends.
+ * A machine-wide lock on a block of loopback addresses, {@code 127.A.B.1} to {@code 127.A.B.254}.
+ *
+ * <p>The lock is a socket that listens on a fixed port of the first address. It keeps any two networks apart, whatever
+ * their type and whichever JVM opened them, and the kernel releases it when the JVM exits.
  */
 public final class LoopbackClaim implements AutoCloseable {
-    /** Where it listens; no node does. */
+    /** The port of the locking socket, which no node uses. */
     static final int PORT = 25_519;
 
     private final ServerSocket socket;
@@ -21,7 +22,7 @@ public final class LoopbackClaim implements AutoCloseable {
     }
 
     /**
-     * Claims a block; empty if somebody has it, or if this machine has no such address.
+     * Claims a block, or returns empty if it is already claimed or this machine does not have the address.
      *
      * @param firstAddress the first address of the block, {@code 127.A.B.1}
      */

@@ -3,13 +3,15 @@ package dev.muster.faults.machine;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The end of threads and sockets. */
+/** Helpers for shutting down threads and closing sockets. */
 public final class ResourceCleanup {
     private ResourceCleanup() {}
 
     /**
-     * Waits until {@code thread} has ended, so long at most; whether it has. An interrupt does not cut it short, as what the
-     * thread uses is to be closed next; it is kept for the caller.
+     * Waits for {@code thread} to exit. An interrupt does not end the wait, because the caller is about to close the
+     * resources that the thread uses; the interrupt status is restored afterward.
+     *
+     * @return whether the thread exited within the timeout
      */
     public static boolean joinUninterruptibly(Thread thread, long timeoutSeconds) {
         boolean isInterrupted = false;
@@ -29,14 +31,14 @@ public final class ResourceCleanup {
         return !thread.isAlive();
     }
 
-    /** Closes what may be broken already, or may never have been opened. */
+    /** Closes the resource if it is not null, and ignores any failure. */
     public static void closeQuietly(@Nullable AutoCloseable resource) {
         try {
             if (resource != null) {
                 resource.close();
             }
         } catch (Exception alreadyBroken) {
-            // it is gone either way
+            // The resource is unusable either way.
         }
     }
 }

@@ -19,30 +19,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A program of the system.
+ * An executable of the operating system, such as {@code nft} or {@code ip}, with methods to find and run it.
  *
- * @param path where it is
+ * @param path the location of the executable
  */
 public record SystemProgram(Path path) {
-    /** The longest a run may take: far more than any of these programs needs, on any host that is worth a test. */
+    /** The timeout of one run, which is far longer than any of these programs needs on a working host. */
     public static final long TIMEOUT_SECONDS = 20;
-    /** Where such programs are, even if the path of an unprivileged login does not name the folders. */
+    /** Searched after {@code PATH}, which may omit these directories for an unprivileged user. */
     private static final List<String> SYSTEM_DIRECTORIES = List.of("/usr/sbin", "/sbin", "/usr/bin", "/bin");
 
     /**
-     * What a run has said.
+     * The result of one run.
      *
-     * @param exitCode 0 if all went well
-     * @param output of both of its streams
+     * @param exitCode the exit code; 0 means success
+     * @param output standard output and standard error, merged
      */
     public record Result(int exitCode, String output) {
-        /** Whether all went well. */
         public boolean isSuccess() {
             return exitCode == 0;
         }
     }
 
-    /** The program of that name, if it is there. */
+    /** Looks for the program on {@code PATH} and in the system directories. */
     public static Optional<SystemProgram> find(String name) {
         String path = System.getenv().getOrDefault("PATH", "");
         return Stream.concat(Stream.of(path.split(File.pathSeparator, -1)), SYSTEM_DIRECTORIES.stream())
@@ -54,31 +53,31 @@ public record SystemProgram(Path path) {
     }
 
     /**
-     * The program of that name.
+     * Like {@link #find}, but fails if the program is not installed.
      *
-     * @throws IOException if it is not there
+     * @throws IOException if the program is not found
      */
     public static SystemProgram require(String name) throws IOException {
         return find(name).orElseThrow(() -> new IOException("command not found: " + name));
     }
 
-    /** The words of a command that runs it. */
+    /** Returns the command line that runs this program with the given arguments. */
     public List<String> commandLine(String... arguments) {
         List<String> command = new ArrayList<>(List.of(path.toString()));
         command.addAll(List.of(arguments));
         return command;
     }
 
-    /** Runs it to its end; see {@link #run(List, String)}. */
+    /** Runs this program to completion; see {@link #run(List, String)}. */
     public Result run(String input, String... arguments) throws IOException {
         return run(commandLine(arguments), input);
     }
 
     /**
-     * Runs a command to its end; an interrupt does not cut it short, as that would leave half a work.
+     * Runs a command to completion. An interrupt does not abort it, because that could leave a change half applied.
      *
-     * @param input what it reads
-     * @throws IOException if it cannot be started or takes longer than {@link #TIMEOUT_SECONDS}; names it
+     * @param input the text to write to standard input
+     * @throws IOException if the command cannot be started or takes longer than {@link #TIMEOUT_SECONDS} seconds
      */
     public static Result run(List<String> command, String input) throws IOException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
@@ -87,7 +86,7 @@ public record SystemProgram(Path path) {
             try (OutputStream in = process.getOutputStream()) {
                 in.write(input.getBytes(StandardCharsets.UTF_8));
             } catch (IOException e) {
-                // It has ended before it read all; its exit code says why.
+                // The process exited before reading all input, and its exit code reports the reason.
             }
             return awaitResult(command, process, output);
         } finally {
@@ -95,7 +94,10 @@ public record SystemProgram(Path path) {
         }
     }
 
-    /** Runs a command to its end. Empty if it succeeded, otherwise what it said; also if there is no such command, or it took too long. */
+    /**
+     * Runs a command to completion. Returns empty on success, and otherwise its output or the reason why it could not
+     * start or finish.
+     */
     public static Optional<String> runAndGetError(String... command) {
         try {
             Result result = run(List.of(command), "");
@@ -114,7 +116,7 @@ public record SystemProgram(Path path) {
             while (true) {
                 try {
                     if (process.waitFor(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-                        // What it has started may keep its output open.
+                        // The timeout is needed because a child of the process may keep the output open.
                         return new Result(process.exitValue(), output.get(TIMEOUT_SECONDS, TimeUnit.SECONDS));
                     }
                     throw timeoutException(command, null);
@@ -135,7 +137,10 @@ public record SystemProgram(Path path) {
         return new IOException("[" + String.join(" ", command) + "] timed out after " + TIMEOUT_SECONDS + " s", cause);
     }
 
-    /** Reads in a thread of its own: the common pool may be busy with what waits for this. */
+    /**
+     * Runs a blocking read on a dedicated thread, because the common pool may be full of tasks that wait for its
+     * result.
+     */
     public static CompletableFuture<String> readAsync(Supplier<String> readTask) {
         return CompletableFuture.supplyAsync(readTask, work -> {
             Thread reader = new Thread(work, "muster-command-output");

@@ -1,6 +1,7 @@
 /**
- * What faults need of the machine they run on: its programs, what this process may do to it, addresses nobody else uses, and
- * that nothing stays when the JVM dies; also the command line of programs that bring faults about. Tests need none of it.
+ * Operating system support for fault injection: running system programs, checking Linux capabilities, reserving
+ * loopback addresses and cleaning up after the JVM dies. It also parses the command lines of the demo and the
+ * simulator. Tests do not need to use it directly.
  */
 @NullMarked
 package dev.muster.faults.machine;

@@ -8,19 +8,19 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Commands that must succeed. */
+/** Runs system commands and turns their failures into exceptions. */
 final class CheckedCommand {
     private CheckedCommand() {}
 
-    /** The words of a command whose first is a program to be looked for. */
+    /** Locates the program and returns its command line. */
     static List<String> commandLine(String program, String... arguments) throws IOException {
         return SystemProgram.require(program).commandLine(arguments);
     }
 
     /**
-     * Runs a command to its end.
+     * Runs a command to completion.
      *
-     * @throws IOException if it fails, or does not end in time; names it, and what it printed
+     * @throws IOException if it fails or times out; the message contains the command and its output
      */
     static void run(List<String> command, String input) throws IOException {
         SystemProgram.Result result = SystemProgram.run(command, input);
@@ -30,7 +30,7 @@ final class CheckedCommand {
         }
     }
 
-    /** What another thread reads from it. */
+    /** Waits for the command's output, which another thread is reading. */
     static String awaitOutput(List<String> command, CompletableFuture<String> output)
             throws IOException, InterruptedException {
         try {

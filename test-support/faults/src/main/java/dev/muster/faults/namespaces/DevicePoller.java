@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Waits until one of many devices can be read, or for {@link #wakeUp}. One thread waits, any wakes. Devices that the kernel
- * has taken away are waited for no more.
+ * Waits with ppoll(2) until a TUN device is readable or {@link #wakeUp} is called. One thread polls, and any thread may
+ * wake it. A device that the kernel has removed is no longer polled.
  */
 final class DevicePoller implements AutoCloseable {
     private static final int POLLFD_BYTES = 8;
@@ -21,14 +21,14 @@ final class DevicePoller implements AutoCloseable {
     private List<Port> ports = new ArrayList<>();
     private ByteBuffer pollFds = LibC.allocateNativeBuffer(POLLFD_BYTES);
 
-    /** Where the switch meets a node. */
+    /** A port of the switch: the TUN device of one node. */
     record Port(String node, TunDevice device) {}
 
     DevicePoller() {
         setPorts(List.of());
     }
 
-    /** Waits for these from now on; for the waiting thread. */
+    /** Replaces the set of polled ports. Must be called on the polling thread. */
     void setPorts(List<Port> newPorts) {
         ports = new ArrayList<>(newPorts);
         pollFds = LibC.allocateNativeBuffer(POLLFD_BYTES * (ports.size() + 1));
@@ -43,7 +43,7 @@ final class DevicePoller implements AutoCloseable {
         pollFds.putShort(index * POLLFD_BYTES + EVENTS_OFFSET, LibC.POLLIN);
     }
 
-    /** Those whose devices can be read, after so long at most. */
+    /** Blocks until a device is readable, a wake-up arrives or the timeout expires, and returns the readable ports. */
     List<Port> awaitReadable(long timeoutNanos) {
         timeout.putLong(0, timeoutNanos / 1_000_000_000).putLong(Long.BYTES, timeoutNanos % 1_000_000_000);
         List<Port> readable = new ArrayList<>();
@@ -58,7 +58,8 @@ final class DevicePoller implements AutoCloseable {
             if ((events & LibC.POLLIN) != 0) {
                 readable.add(ports.get(index));
             } else if (events != 0) {
-                // An error that would be reported again at once, for ever: a negative descriptor is passed over.
+                // The error would be reported again on every call, so disable the entry; ppoll ignores negative
+                // descriptors.
                 setPollFd(index + 1, -1);
             }
         }
@@ -69,7 +70,7 @@ final class DevicePoller implements AutoCloseable {
         return pollFds.getShort(index * POLLFD_BYTES + REVENTS_OFFSET);
     }
 
-    /** Ends the wait that is on, or the next one. */
+    /** Makes the current or the next poll return immediately. */
     void wakeUp() {
         LibC.write(wakeupFd, wakeupWriteBuffer, Long.BYTES);
     }

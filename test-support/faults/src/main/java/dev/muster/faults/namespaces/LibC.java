@@ -7,8 +7,10 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The few calls that Java has no other way to. Buffers are direct and used from their position, which stays; {@code size_t} is a
- * {@code long}, as on every 64-bit Linux. The constants are those of x86, ARM and RISC-V.
+ * JNA bindings for the libc calls that Java does not expose.
+ *
+ * <p>Buffers must be direct. They are accessed from their position, which does not advance. {@code size_t} maps to
+ * {@code long}, as on every 64-bit Linux, and the constants are those of x86, ARM and RISC-V.
  */
 final class LibC {
     static final int O_RDWR = 2;
@@ -38,7 +40,7 @@ final class LibC {
 
     private static native String strerror(int errno);
 
-    /** What the last call of this thread that returned -1 complained about. */
+    /** Returns the {@code errno} message of this thread's last failed call. */
     static String lastError() {
         return strerror(Native.getLastError());
     }

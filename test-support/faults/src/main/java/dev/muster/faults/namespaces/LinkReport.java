@@ -11,11 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What holds on the links of a switch and what it has counted, in lines to read. */
+/** Formats the link states and counters of a {@link PacketSwitch} as a human-readable report. */
 final class LinkReport {
     private LinkReport() {}
 
-    /** Links without faults over which nothing was sent are left out. */
+    /** Returns one line per direction, omitting those that have no faults and have carried no traffic. */
     static String format(PacketSwitch packetSwitch) {
         StringBuilder text = new StringBuilder();
         for (Direction direction : packetSwitch.directions()) {

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A network namespace without a name, which lives as long as a process in it. Here that is a {@code cat} whose input only
- * this JVM can write: when this JVM is gone, however it went, {@code cat} comes to its end.
+ * An unnamed network namespace, which exists as long as a process runs in it. That process is a {@code cat} that reads
+ * from this JVM, so it exits when this JVM does, even after SIGKILL.
  */
 final class LinuxNamespace implements AutoCloseable {
     private static final String READY_TOKEN = "here";
@@ -21,15 +21,15 @@ final class LinuxNamespace implements AutoCloseable {
         this.holder = holder;
     }
 
-    /** Makes one; it has nothing but a loopback device that is down. */
+    /** Creates a namespace that contains only a loopback device, which is down. */
     static LinuxNamespace create() throws IOException {
         List<String> command = CheckedCommand.commandLine(
                 "unshare", "--net", "--", CheckedCommand.commandLine("cat").get(0));
         Process holder = new ProcessBuilder(command).redirectErrorStream(true).start();
         boolean isReady = false;
         try {
-            // unshare becomes cat, with the same process id, once it is in the new namespace; only cat gives back the
-            // sign.
+            // Once inside the new namespace, unshare execs cat with the same process id. Only cat echoes the token, so
+            // the echo proves that the namespace exists.
             String response =
                     CheckedCommand.awaitOutput(command, SystemProgram.readAsync(() -> echoReadyToken(holder)));
             if (!response.equals(READY_TOKEN)) {
@@ -58,12 +58,19 @@ final class LinuxNamespace implements AutoCloseable {
         }
     }
 
-    /** The words before a command that is to run in it, with the process id of the command itself. */
+    /**
+     * Returns the arguments that run a command in this namespace. The command replaces {@code nsenter} and keeps its
+     * process id.
+     */
     List<String> commandPrefix() throws IOException {
         return CheckedCommand.commandLine("nsenter", "--target", Long.toString(holder.pid()), "--net", "--");
     }
 
-    /** Takes the device and makes it the way to all other nodes; {@code address} with the length of the prefix. */
+    /**
+     * Moves the device into this namespace and configures it as the route to all other nodes.
+     *
+     * @param address the node's address in CIDR notation
+     */
     void installDevice(TunDevice device, String address, int mtu) throws IOException {
         String name = device.name();
         CheckedCommand.run(

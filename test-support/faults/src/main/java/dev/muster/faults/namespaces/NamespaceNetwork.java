@@ -15,26 +15,27 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A network in which every node has a namespace of its own, and every packet between two nodes passes a switch in this JVM.
+ * A network in which each node has its own Linux network namespace, and every packet between two nodes passes through a
+ * switch in this JVM.
  *
- * <p>A namespace has a loopback device and a TUN device, whose other end is here. There are no bridges, routes, addresses
- * or names on the host, and the nodes reach nobody but each other. A namespace lives as long as the process that holds it,
- * which ends with this JVM, and the processes in it; a device as long as this JVM.
+ * <p>Each namespace has a loopback device and a TUN device that this JVM reads and writes. Nothing is added to the
+ * host: no bridges, routes, addresses or names. The nodes can reach only each other. The TUN devices disappear with
+ * this JVM, and a namespace disappears once this JVM and all processes in the namespace have exited.
  *
- * <p>Addresses are of the range for benchmarks, 198.18.0.0/15 (RFC 2544), and all nodes use the port 25520; two networks
- * have the same addresses and know nothing of each other. The largest packet has 1500 bytes. Each delay is drawn for one
- * packet, so a delay with a range reorders; TCP takes that for loss and slows down, as it does on a real network of that
- * kind. While this JVM is stopped, nothing arrives anywhere.
+ * <p>Addresses come from the benchmarking range 198.18.0.0/15 (RFC 2544), and every node uses port 25520. Separate
+ * networks use the same addresses but are isolated from each other. The MTU is 1500 bytes. Delays are sampled per
+ * packet, so a delay range reorders packets, which TCP treats as loss and slows down for, as on a real network. No
+ * packets are delivered while this JVM is paused.
  *
  * <p>Thread safe.
  */
 public final class NamespaceNetwork implements FaultyNetwork {
-    /** The port of every node. */
+    /** The port on which every node listens. */
     public static final int PORT = 25_520;
 
     private static final int MAX_NODES = 250;
     private static final int MTU_BYTES = 1500;
-    /** At 1500 bytes, some 50 MB. */
+    /** About 50 MB of full-size packets. */
     private static final int MAX_IN_FLIGHT_PACKETS = 32_768;
 
     private static final AtomicInteger DEVICE_COUNTER = new AtomicInteger();
@@ -48,16 +49,19 @@ public final class NamespaceNetwork implements FaultyNetwork {
         this.loop = loop;
     }
 
-    /** Why this machine cannot, as a clause after "because"; empty if it can. Takes a few milliseconds; asked anew each time. */
+    /**
+     * Returns the reason why this machine does not support the network, phrased to follow "because", or empty if it
+     * does. Each call repeats the check, which takes a few milliseconds.
+     */
     public static Optional<String> unavailable() {
         return NamespaceRequirements.findUnmet();
     }
 
     /**
-     * A network without nodes.
+     * Opens a network without nodes.
      *
-     * @param seed of the chances of packets
-     * @throws IOException if it is {@link #unavailable}; says why
+     * @param seed the seed for all random decisions about packets
+     * @throws IOException if the network is {@linkplain #unavailable unavailable} on this machine
      */
     public static NamespaceNetwork open(long seed) throws IOException {
         Optional<String> reason = unavailable();
@@ -74,7 +78,7 @@ public final class NamespaceNetwork implements FaultyNetwork {
         return NetworkMode.NAMESPACES;
     }
 
-    /** Empty: it can do all. */
+    /** Always returns empty, because this network supports every link fault. */
     @Override
     public Optional<String> cannot(FaultKind kind) {
         return Optional.empty();
@@ -83,8 +87,8 @@ public final class NamespaceNetwork implements FaultyNetwork {
     /**
      * {@inheritDoc}
      *
-     * <p>At most 250 nodes. The words before a command make it run in the namespace, as the process that was started and
-     * not as a child of it.
+     * <p>At most 250 nodes can be attached. The command prefix runs the node's command in the namespace without an
+     * intermediate process.
      */
     @Override
     public synchronized Attachment attach(String name) throws IOException {
@@ -140,7 +144,8 @@ public final class NamespaceNetwork implements FaultyNetwork {
     /**
      * {@inheritDoc}
      *
-     * <p>Also if both directions are cut; and whatever an end of such a connection sends later is answered with a reset.
+     * <p>The resets are delivered even if both directions are cut, and any later segment of such a connection is
+     * answered with another reset.
      */
     @Override
     public void reset(String first, String second) {
@@ -155,7 +160,7 @@ public final class NamespaceNetwork implements FaultyNetwork {
     /**
      * {@inheritDoc}
      *
-     * <p>Processes that still run in a namespace keep it, without a device that leads anywhere, until they end.
+     * <p>A process that still runs in a namespace keeps that namespace alive, without connectivity, until it exits.
      */
     @Override
     public synchronized void close() {

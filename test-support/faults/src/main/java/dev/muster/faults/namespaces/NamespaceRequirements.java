@@ -12,11 +12,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What a machine needs for {@link NamespaceNetwork}. */
+/** Checks whether this machine meets the requirements of {@link NamespaceNetwork}. */
 final class NamespaceRequirements {
     private NamespaceRequirements() {}
 
-    /** What is missing first, as a clause after "because". Each line is asked only if those before it are met. */
+    /**
+     * Returns the first unmet requirement, phrased to follow "because". Each check runs only if the previous ones
+     * passed.
+     */
     static Optional<String> findUnmet() {
         if (!System.getProperty("os.name").equals("Linux")) {
             return Optional.of("network namespaces need Linux, and this is " + System.getProperty("os.name"));
@@ -43,7 +46,7 @@ final class NamespaceRequirements {
         }
     }
 
-    /** In a container, root may be without. */
+    /** Inside a container, even root may lack the capabilities. */
     static Optional<String> checkCapabilities(Path statusFile) {
         return Stream.of(LinuxCapability.values())
                 .filter(capability -> !capability.isEffectiveIn(statusFile))

@@ -15,19 +15,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread that reads all devices, asks the switch, and writes what arrives. Whoever asks the switch something waits until
- * the packet at hand is done. Thread safe.
+ * The I/O thread of a {@link PacketSwitch}. It reads packets from all TUN devices, passes them to the switch and writes
+ * the deliveries back. Other threads access the switch under a lock, between two packets. Thread safe.
  */
 final class SwitchLoop implements AutoCloseable {
-    /** After so many packets of one device it is the turn of the next. */
+    /** The loop moves on to the next device after this many packets. */
     private static final int MAX_PACKETS_PER_TURN = 32;
 
-    /** Waits are no longer, so that a lost wake-up would be a delay and not a stop. */
+    /** Bounds each poll, so that a lost wake-up only delays the loop instead of stopping it. */
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long STOP_TIMEOUT_SECONDS = 5;
 
-    /** Fair, because under heavy traffic the loop takes it again as soon as it has left it. */
+    /**
+     * The lock is fair because under heavy traffic the loop reacquires it immediately and would starve other threads.
+     */
     private final ReentrantLock lock = new ReentrantLock(true);
 
     private final PacketSwitch packetSwitch;
@@ -48,7 +50,7 @@ final class SwitchLoop implements AutoCloseable {
         thread.start();
     }
 
-    /** Adds a node, whose device it closes in the end. */
+    /** Adds a node and takes ownership of its device. */
     void attach(String name, int address, TunDevice device) {
         withSwitch(lockedSwitch -> {
             lockedSwitch.attach(name, address);
@@ -59,7 +61,7 @@ final class SwitchLoop implements AutoCloseable {
         poller.wakeUp();
     }
 
-    /** What the switch says to this; packets arrive at once. */
+    /** Applies {@code action} to the switch and immediately delivers the packets that it returns. */
     void deliverFrom(Function<PacketSwitch, List<PacketDelivery>> action) {
         withSwitch(lockedSwitch -> {
             writeToDevices(action.apply(lockedSwitch));
@@ -67,7 +69,7 @@ final class SwitchLoop implements AutoCloseable {
         });
     }
 
-    /** What the switch says to this. */
+    /** Applies {@code action} to the switch under the lock and returns its result. */
     <T> T withSwitch(Function<PacketSwitch, T> action) {
         return withLock(() -> {
             if (failure != null) {
@@ -89,7 +91,7 @@ final class SwitchLoop implements AutoCloseable {
         }
     }
 
-    /** How many packets the kernel did not take. */
+    /** Returns the number of packets that could not be written to a device. */
     long rejectedPackets() {
         return withLock(() -> rejectedPackets);
     }
@@ -126,7 +128,7 @@ final class SwitchLoop implements AutoCloseable {
         }
     }
 
-    /** Whether there was one. */
+    /** Forwards one packet from the device, and returns false if none was waiting. */
     private boolean readPacket(Port port) {
         byte[] packet = port.device().read();
         if (packet != null) {
@@ -135,7 +137,7 @@ final class SwitchLoop implements AutoCloseable {
         return packet != null;
     }
 
-    /** How many there were. */
+    /** Writes each packet to the device of its receiver, and returns the number of deliveries. */
     private int writeToDevices(List<PacketDelivery> deliveries) {
         for (PacketDelivery delivery : deliveries) {
             Port port = ports.get(delivery.to());
@@ -146,7 +148,7 @@ final class SwitchLoop implements AutoCloseable {
         return deliveries.size();
     }
 
-    /** Ends the thread, then closes the devices. */
+    /** Stops the thread and then closes the devices. */
     @Override
     public void close() {
         withLock(() -> isClosing = true);
@@ -158,7 +160,7 @@ final class SwitchLoop implements AutoCloseable {
             return ports;
         });
         if (hasThreadExited) {
-            // Else it would wait for a descriptor whose number is soon somebody else's.
+            // A thread that is still running would otherwise poll a descriptor number that may be reused.
             poller.close();
         }
     }

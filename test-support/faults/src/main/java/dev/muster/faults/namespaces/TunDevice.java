@@ -7,13 +7,13 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A network device whose packets are read and written here, one a call, without a link layer. It is gone when it is closed,
- * or with this JVM. Not thread safe.
+ * A Linux TUN device, through which this JVM reads and writes IP packets, one per call and without a link-layer header.
+ * The kernel removes the device when it is closed or the JVM exits. Not thread safe.
  */
 final class TunDevice implements AutoCloseable {
     static final String CLONE_DEVICE_PATH = "/dev/net/tun";
 
-    /** The longest name of a device, IFNAMSIZ without its zero. */
+    /** IFNAMSIZ minus the terminating zero. */
     private static final int MAX_NAME_LENGTH = 15;
 
     private static final long TUNSETIFF = 0x400454CAL;
@@ -31,7 +31,7 @@ final class TunDevice implements AutoCloseable {
         this.descriptor = descriptor;
     }
 
-    /** Makes one in the network namespace of this JVM. */
+    /** Creates a device in the network namespace of this JVM. */
     static TunDevice open(String name) throws IOException {
         byte[] ascii = name.getBytes(StandardCharsets.US_ASCII);
         if (ascii.length > MAX_NAME_LENGTH) {
@@ -60,7 +60,7 @@ final class TunDevice implements AutoCloseable {
         return descriptor;
     }
 
-    /** The next packet that was sent through it; null if there is none now. */
+    /** Returns the next packet that was sent through the device, or null if none is waiting. Does not block. */
     byte @Nullable [] read() {
         long length = LibC.read(descriptor, buffer.clear(), MAX_PACKET_BYTES);
         if (length <= 0) {
@@ -71,7 +71,7 @@ final class TunDevice implements AutoCloseable {
         return packet;
     }
 
-    /** Lets a packet arrive through it; whether the device took it. */
+    /** Injects a packet as if the device had received it, and returns whether the kernel accepted it. */
     boolean write(Ipv4Packet packet) {
         packet.writeTo(buffer.clear());
         return LibC.write(descriptor, buffer.flip(), packet.length()) == packet.length();

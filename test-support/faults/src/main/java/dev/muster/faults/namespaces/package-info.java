@@ -1,4 +1,7 @@
-/** A network of Linux network namespaces, whose packets all pass a switch in this JVM; see tuntap.txt and namespaces(7). */
+/**
+ * A faulty network built from Linux network namespaces, in which all packets pass through a switch in this JVM; see the
+ * kernel's tuntap.txt and namespaces(7).
+ */
 @NullMarked
 package dev.muster.faults.namespaces;
 

@@ -6,35 +6,38 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 
 /**
- * A block of 256 loopback addresses, {@code 127.A.B.0/24} with A from 64 to 191, so that it is neither where people put
- * services (127.0.0.x) nor where a resolver listens (127.0.0.53).
+ * A block of 256 loopback addresses, {@code 127.A.B.0/24}. A ranges from 64 to 191, which avoids the addresses of local
+ * services (127.0.0.x) and of the DNS resolver (127.0.0.53).
  *
- * @param number 0 to 32767
+ * @param number the index of the block, 0 to 32767
  */
 record AddressBlock(int number) {
     private static final int BLOCK_COUNT = 128 * 256;
     private static final int FIRST_PORT = 25_520;
     private static final int PORT_COUNT = 100;
 
-    /** Where a process looks first, so that concurrent ones hardly meet. */
+    /**
+     * Returns the block that a process tries first. It depends on the process id, so concurrent processes rarely
+     * collide.
+     */
     static AddressBlock forProcess(long pid) {
         return new AddressBlock((int) (pid % BLOCK_COUNT));
     }
 
-    /** Where it looks next. */
+    /** Returns the following block, wrapping around after the last. */
     AddressBlock next() {
         return new AddressBlock((number + 1) % BLOCK_COUNT);
     }
 
-    /** Address number {@code lastOctet} of the block, 1 to 254. */
+    /** Returns the address with the given last octet, 1 to 254. */
     String address(int lastOctet) {
         return prefix() + lastOctet;
     }
 
     /**
-     * A port for the nodes of this block.
+     * Returns a port for the nodes of this block.
      *
-     * @throws IOException if none of those tried is free
+     * @throws IOException if no port in the range is free
      */
     int findFreePort() throws IOException {
         for (int port = FIRST_PORT; port < FIRST_PORT + PORT_COUNT; port++) {
@@ -46,7 +49,6 @@ record AddressBlock(int number) {
                 "No port from " + FIRST_PORT + " to " + (FIRST_PORT + PORT_COUNT - 1) + " is free at " + address(1));
     }
 
-    /** Whether a program could listen there now. */
     static boolean canBind(String address, int port) {
         try (ServerSocket socket = new ServerSocket()) {
             socket.setReuseAddress(true);
@@ -57,7 +59,7 @@ record AddressBlock(int number) {
         }
     }
 
-    /** As in a rule. */
+    /** Returns the block in CIDR notation, as nftables rules use it. */
     @Override
     public String toString() {
         return prefix() + "0/24";

@@ -4,14 +4,14 @@ import dev.muster.faults.machine.LoopbackClaim;
 import java.io.IOException;
 import java.util.Optional;
 
-/** A block of addresses, and the claim to it: no other network of this machine has addresses of it until it is closed. */
+/** An address block together with its machine-wide claim. No other network uses these addresses until it is closed. */
 record ClaimedBlock(AddressBlock block, LoopbackClaim claim) implements AutoCloseable {
     private static final int MAX_TRIES = 1024;
 
     /**
-     * The first that is free, from where a process of this number begins.
+     * Claims the first free block, starting at the one that belongs to the process id.
      *
-     * @throws IOException if none of those tried is
+     * @throws IOException if none of the blocks tried is free
      */
     static ClaimedBlock claimFirstFree(long pid) throws IOException {
         AddressBlock block = AddressBlock.forProcess(pid);

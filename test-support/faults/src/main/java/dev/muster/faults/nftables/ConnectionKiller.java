@@ -6,11 +6,14 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Closes connections of other processes, by ss(8) and the kernel's SOCK_DESTROY. */
+/** Closes TCP connections of other processes, using ss(8) and the kernel's SOCK_DESTROY. */
 final class ConnectionKiller {
     private ConnectionKiller() {}
 
-    /** Why it cannot, as a clause after "because"; empty if it can, as far as can be known before. */
+    /**
+     * Returns the reason why connections cannot be closed, phrased to follow "because", or empty. Missing kernel
+     * support is detected only by an actual attempt.
+     */
     static Optional<String> unavailableReason() {
         return SystemProgram.find("ss").isPresent()
                 ? Optional.empty()
@@ -18,9 +21,9 @@ final class ConnectionKiller {
     }
 
     /**
-     * Closes what is open between two addresses, at both ends.
+     * Closes all connections between the two addresses, at both ends.
      *
-     * @throws UnsupportedOperationException if the kernel does not do it
+     * @throws UnsupportedOperationException if the kernel does not support it
      */
     static void killConnectionsBetween(String firstAddress, String secondAddress) throws IOException {
         SystemProgram ss = SystemProgram.find("ss").orElseThrow();
@@ -34,7 +37,10 @@ final class ConnectionKiller {
         }
     }
 
-    /** The pairs of address and port; a connection that is opened anew has another port. */
+    /**
+     * Returns the local and remote address and port of each connection. A reopened connection has a new port, so it is
+     * not mistaken for a surviving one.
+     */
     private static SortedSet<String> listEstablished(SystemProgram ss, String firstAddress, String secondAddress)
             throws IOException {
         SystemProgram.Result result = requireSuccess(

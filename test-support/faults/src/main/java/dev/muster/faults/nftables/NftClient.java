@@ -11,9 +11,12 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The tables of nftables that are ours, {@code ip muster_<pid>_<n>}. */
+/** Creates, lists and deletes Muster's nftables tables, {@code ip muster_<pid>_<n>}, by running {@code nft}. */
 final class NftClient {
-    /** Duplication is not in the family {@code inet}, and loopback addresses of one's own are IPv4 only. */
+    /**
+     * The tables use the {@code ip} family because {@code inet} does not support duplication, and only IPv4 has a range
+     * of loopback addresses.
+     */
     private static final Pattern TABLE_LINE = Pattern.compile("table ip (muster_([0-9]{1,18})_[0-9]+)");
 
     private final SystemProgram nft;
@@ -30,7 +33,7 @@ final class NftClient {
         return "muster_" + pid + "_" + serial;
     }
 
-    /** Why there can be no table, as a clause after "because". */
+    /** Returns the reason why nftables cannot be used, phrased to follow "because", or empty if it can. */
     static Optional<String> unavailableReason() {
         if (!System.getProperty("os.name", "").toLowerCase(Locale.ROOT).contains("linux")) {
             return Optional.of("nftables requires Linux, and this is " + System.getProperty("os.name"));
@@ -56,13 +59,14 @@ final class NftClient {
                 + "limit rate over 10 bytes/second burst 66000 bytes drop\n";
     }
 
-    /** Why the kernel does not double packets, as a clause after "because". */
+    /** Returns the reason why the kernel cannot duplicate packets, phrased to follow "because", or empty if it can. */
     Optional<String> duplicationUnsupportedReason() throws IOException {
         String table = "muster_probe";
         return dryRun(new NftRuleBuilder(table, new AddressBlock(0)).createTableScript() + "add rule ip " + table
                 + " output dup to 127.64.0.1 device \"lo\"\n");
     }
 
+    /** Checks a script without applying it, and returns the error if it is rejected. */
     private Optional<String> dryRun(String script) throws IOException {
         SystemProgram.Result result = nft.run(script, "-c", "-f", "-");
         String firstLine = result.output().lines().findFirst().orElse("no reason given");
@@ -71,7 +75,7 @@ final class NftClient {
                 : Optional.of("the kernel or nft rejected the rules: " + firstLine);
     }
 
-    /** Carries out a script as one transaction: all of it or nothing. */
+    /** Applies a script as one atomic transaction. */
     void apply(String script) throws IOException {
         SystemProgram.Result result = nft.run(script, "-f", "-");
         if (!result.isSuccess()) {
@@ -79,13 +83,13 @@ final class NftClient {
         }
     }
 
-    /** A will that deletes a table. */
+    /** Registers a hook that deletes the table when this JVM exits. */
     JvmDeathHook deleteOnJvmDeath(String table) throws IOException {
         return JvmDeathHook.register(
                 "exec \"$1\" delete table ip \"$2\"", nft.path().toString(), table);
     }
 
-    /** Deletes the table; one that has gone already is no fault. */
+    /** Deletes the table. Succeeds if the table no longer exists. */
     void delete(String table) throws IOException {
         SystemProgram.Result result = nft.run("", "delete", "table", "ip", table);
         if (!result.isSuccess() && listMusterTables().contains(table)) {
@@ -94,12 +98,12 @@ final class NftClient {
         }
     }
 
-    /** The table with its counters. */
+    /** Returns the rules and counters of the table. */
     String dumpTable(String table) throws IOException {
         return nft.run("", "list", "table", "ip", table).output();
     }
 
-    /** Deletes the tables of processes that are no more. */
+    /** Deletes the tables of processes that no longer exist. */
     void deleteOrphanedTables() throws IOException {
         for (String table : listMusterTables()) {
             Matcher name = TABLE_LINE.matcher("table ip " + table);

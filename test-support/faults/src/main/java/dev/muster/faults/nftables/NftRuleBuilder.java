@@ -10,38 +10,38 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Writes the rules of one table, in the language of nft(8).
+ * Generates the nft(8) scripts for one table.
  *
  * <pre>
- *   output hook -> map "leaving"  -> chain leaving_1_2:  duplication
- *   input hook  -> map "arriving" -> chain arriving_1_2: cut, or loss, bandwidth, corruption
+ * output hook -&gt; map "leaving"  -&gt; chain leaving_1_2:  duplication
+ * input hook  -&gt; map "arriving" -&gt; chain arriving_1_2: cut, or loss, bandwidth, corruption
  * </pre>
  *
- * <p>What is lost is dropped where it arrives: what is dropped where it leaves is reported to the sender, whose TCP then
- * does not count it as sent. A chain belongs to one direction and is found by the two addresses, so that another packet of
- * this machine passes one comparison and no rule.
+ * <p>Packets are dropped in the input hook, because a drop in the output hook is reported to the sender, whose TCP then
+ * does not count the packet as sent. Each direction has its own chains, which a map looks up by the pair of addresses.
+ * Unrelated packets on this machine therefore cost one comparison and pass no other rule.
  *
- * @param table its name
- * @param block the addresses it is about
+ * @param table the name of the table
+ * @param block the addresses that the table matches
  */
 record NftRuleBuilder(String table, AddressBlock block) {
     private static final int PROBABILITY_SCALE = 1_000_000_000;
-    /** The largest packet of the loopback interface, which must fit into the bucket or would never pass. */
+    /** The token bucket must hold the largest loopback packet, which could otherwise never pass. */
     private static final long MIN_BUCKET_BYTES = 66_000;
 
     private static final long MAX_BURST = (1L << 32) - 1;
     private static final long MAX_RATE = 10_000_000_000L;
     private static final int MIN_TCP_HEADER_WORDS = 5;
     private static final int MAX_TCP_HEADER_WORDS = 15;
-    /** Where a byte of the payload is changed. */
+    /** The payload offsets at which a byte can be corrupted. */
     private static final int[] CORRUPTION_OFFSETS = {0, 5, 17, 45};
-    /** Shorter packets may not have these bytes: IP and TCP with timestamps take 52. */
+    /** Shorter packets may not contain every offset, because the IP and TCP headers with timestamps take 52 bytes. */
     private static final int CORRUPTION_LENGTH_THRESHOLD = 52 + 45;
 
-    /** One end of a direction: what it is called in names of chains, and its address. */
+    /** One node: the number that identifies it in chain names, and its address. */
     record Endpoint(int number, String address) {}
 
-    /** The table without any link. */
+    /** Returns the script that creates the table, without rules for any link. */
     String createTableScript() {
         List<String> lines = new ArrayList<>(List.of(
                 "table ip " + table + " {",
@@ -50,9 +50,8 @@ record NftRuleBuilder(String table, AddressBlock block) {
                 "map arriving { type ipv4_addr . ipv4_addr : verdict; }",
                 "chain acknowledgement {"));
         for (int words = MIN_TCP_HEADER_WORDS; words <= MAX_TCP_HEADER_WORDS; words++) {
-            // With SYN or without. The IP length is that of both headers alone. A set of such pairs makes nft 1.0.6
-            // crash
-            // when it lists them.
+            // Matches ACK and SYN-ACK segments whose IP length equals that of the two headers. There is one rule per
+            // header size, because nft 1.0.6 crashes when it lists a set of such pairs.
             lines.add("tcp flags & (fin | rst | ack) == ack tcp doff " + words + " ip length " + (20 + 4 * words)
                     + " accept");
         }
@@ -90,7 +89,10 @@ record NftRuleBuilder(String table, AddressBlock block) {
         return String.join(", ", targets);
     }
 
-    /** Replaces what holds between two ends, both ways: whether acknowledgements pass depends on the other way. */
+    /**
+     * Returns the script that replaces the rules between two nodes. It covers both directions, because whether
+     * acknowledgments pass a cut depends on the opposite direction.
+     */
     String updateLinkScript(Endpoint first, Endpoint second, LinkState forwardState, LinkState reverseState) {
         List<String> lines = new ArrayList<>();
         addDirectionRules(first, second, forwardState, reverseState.isCut(), lines);
@@ -146,7 +148,7 @@ record NftRuleBuilder(String table, AddressBlock block) {
         return String.format(Locale.ROOT, "numgen random mod %d < %d", PROBABILITY_SCALE, units);
     }
 
-    /** The kernel's bucket holds what flows in one second and the burst (nft_limit.c, nft_limit_init). */
+    /** The kernel's token bucket holds one second of traffic plus the burst (nft_limit.c, nft_limit_init). */
     private static String rateLimitMatch(LinkFaults faults) {
         long rate = Math.min(MAX_RATE, faults.bandwidth().bytesPerSecond());
         long bucket = Math.max(MIN_BUCKET_BYTES, faults.bandwidth().queueBytes());
@@ -154,7 +156,10 @@ record NftRuleBuilder(String table, AddressBlock block) {
         return String.format(Locale.ROOT, "limit rate over %d bytes/second burst %d bytes", rate, burst);
     }
 
-    /** What of this the packet filter cannot do, as a clause after "because"; empty if it can do it all. */
+    /**
+     * Returns the reason why the packet filter does not support these faults, phrased to follow "because", or empty if
+     * it does.
+     */
     static Optional<String> unsupportedReason(LinkFaults faults) {
         if (!faults.delay().equals(Delay.NONE)) {
             return Optional.of(NO_DELAY);

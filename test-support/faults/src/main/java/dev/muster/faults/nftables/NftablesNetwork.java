@@ -19,22 +19,23 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Nodes at loopback addresses of their own, and a table of nftables between them. Thread safe. The table matches only
- * these addresses; nothing else on the machine is touched.
+ * A network in which each node has its own loopback address and an nftables table injects the faults. The table matches
+ * only these addresses, so other traffic on the machine is not affected. Thread safe.
  *
- * <p>What a packet is here: the loopback interface does not split what TCP hands to it, so one of up to 64 KiB is lost,
- * doubled or changed as a whole. In detail:
+ * <p>The loopback interface does not segment TCP data, so a packet of up to 64 KiB is dropped, duplicated or corrupted
+ * as a whole. The faults behave as follows:
  *
  * <ul>
- *   <li>Of a cut direction whose reverse is open, TCP segments without payload that acknowledge pass, by their length
- *       exactly, but for FIN and RST. So connections can be opened and used against a cut, and not along it.
- *   <li>A duplicate TCP segment is dropped by the receiving kernel: only datagrams arrive twice at the program.
- *   <li>Corruption flips one bit of the payload, of packets of 98 bytes or more. Checksums are not verified on loopback, so
- *       that the program gets the flipped bit, in a stream, too.
- *   <li>A narrow direction drops what is over the rate (policing) instead of letting it wait; {@code queueBytes}, but at
- *       least 66 kB and what flows in one second, may come at once. A stream then stays below the rate, as TCP backs off
- *       at each loss.
- *   <li>A reset closes the sockets of the connections between the two: one end sees ECONNABORTED, the other ECONNRESET.
+ *   <li>In a one-way cut, TCP acknowledgments without payload still pass, except FIN and RST. They are recognized by
+ *       their exact length. A connection can therefore be opened and used in the open direction, but not in the cut
+ *       direction.
+ *   <li>The receiving kernel discards duplicate TCP segments, so only datagrams reach the application twice.
+ *   <li>Corruption flips one payload bit in packets of 98 bytes or more. Loopback does not verify checksums, so the
+ *       application receives the flipped bit, even over TCP.
+ *   <li>A bandwidth limit drops excess packets (policing) instead of queuing them. The allowed burst is
+ *       {@code queueBytes}, but at least 66 kB and one second of traffic. A TCP stream stays below the rate because it
+ *       backs off after each loss.
+ *   <li>A reset closes the sockets between the two nodes. One end sees ECONNABORTED and the other ECONNRESET.
  * </ul>
  */
 public final class NftablesNetwork implements FaultyNetwork {
@@ -51,7 +52,7 @@ public final class NftablesNetwork implements FaultyNetwork {
     private int lastNumber;
     private boolean isClosed;
 
-    /** What is given back at the end. */
+    /** The resources to release once the table is deleted. */
     private record Resources(ClaimedBlock claimedBlock, JvmDeathHook deathHook) {
         void release() {
             deathHook.close();
@@ -72,15 +73,18 @@ public final class NftablesNetwork implements FaultyNetwork {
         this.duplicationUnsupportedReason = duplicationUnsupportedReason;
     }
 
-    /** Why this machine cannot, as a clause after "because"; empty if it can. Asked anew each time, which takes some ms. */
+    /**
+     * Returns the reason why this machine does not support the network, phrased to follow "because", or empty if it
+     * does. Each call repeats the check, which takes a few milliseconds.
+     */
     public static Optional<String> unavailable() {
         return NftClient.unavailableReason();
     }
 
     /**
-     * Opens a network without nodes. Removes the tables of processes that have died, if there are any.
+     * Opens a network without nodes, after deleting any tables that dead processes left behind.
      *
-     * @throws IOException if the machine refuses; see {@link #unavailable}
+     * @throws IOException if nftables is {@linkplain #unavailable unavailable} or the table cannot be created
      */
     public static NftablesNetwork open() throws IOException {
         Optional<String> reason = unavailable();
@@ -110,14 +114,14 @@ public final class NftablesNetwork implements FaultyNetwork {
             return new NftablesNetwork(
                     nftClient, rules, port, new Resources(claimedBlock, deathHook), duplicationUnsupportedReason);
         } catch (IOException | RuntimeException e) {
-            // One that was too slow may have made the table; if it cannot be deleted now, the will does it in the end.
+            // An nft command that timed out may still have created the table. If this deletion fails too, the hook
+            // stays registered and deletes it when the JVM exits.
             nftClient.delete(table);
             deathHook.close();
             throw e;
         }
     }
 
-    /** What its table is called. */
     String tableName() {
         return rules.table();
     }
@@ -222,7 +226,7 @@ public final class NftablesNetwork implements FaultyNetwork {
             nftClient.delete(rules.table());
             resources.release();
         } catch (IOException e) {
-            // Will and addresses stay, until this JVM ends.
+            // Keep the cleanup hook and the address claim until this JVM exits.
             throw new UncheckedIOException("Failed to delete the nftables table " + rules.table(), e);
         }
     }

@@ -1,6 +1,6 @@
 /**
- * A network on the loopback interface whose links the kernel's packet filter, nftables, makes faulty. The statements are
- * those of nft(8).
+ * A faulty network on the loopback interface, in which the kernel's packet filter, nftables, injects the faults. See
+ * nft(8) for the rule syntax.
  */
 @NullMarked
 package dev.muster.faults.nftables;

@@ -3,13 +3,12 @@ package dev.muster.faults.packet;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/** The packets under way on all links, by the instant at which they arrive, then in the order they were sent. */
+/** The in-flight packets of all links, ordered by arrival time and then by the order in which they were sent. */
 final class InFlightQueue {
     private final int capacity;
     private final PriorityQueue<InFlightPacket> packets = new PriorityQueue<>();
     private long nextSequence;
 
-    /** One packet under way. */
     record InFlightPacket(long arrivalNanos, long sequence, PacketLink link, Ipv4Packet packet)
             implements Comparable<InFlightPacket> {
         @Override
@@ -26,7 +25,7 @@ final class InFlightQueue {
         this.capacity = capacity;
     }
 
-    /** Whether there was room; one that arrives at once needs none. */
+    /** Adds a packet, or returns false if the queue is full. A packet that is due immediately is always accepted. */
     boolean offer(long nowNanos, long arrivalNanos, PacketLink link, Ipv4Packet packet) {
         if (packets.size() >= capacity && arrivalNanos - nowNanos > 0) {
             return false;
@@ -35,14 +34,14 @@ final class InFlightQueue {
         return true;
     }
 
-    /** The next that has arrived, which is no longer under way. */
+    /** Removes and returns the next packet whose arrival time has come, or null if there is none. */
     @Nullable
     InFlightPacket pollArrived(long nowNanos) {
         InFlightPacket next = packets.peek();
         return next != null && nowNanos - next.arrivalNanos >= 0 ? packets.poll() : null;
     }
 
-    /** How long until one arrives; {@link Long#MAX_VALUE} if none is under way. */
+    /** Returns {@link Long#MAX_VALUE} if no packet is in flight. */
     long nanosUntilNextArrival(long nowNanos) {
         InFlightPacket next = packets.peek();
         return next == null ? Long.MAX_VALUE : Math.max(0, next.arrivalNanos - nowNanos);

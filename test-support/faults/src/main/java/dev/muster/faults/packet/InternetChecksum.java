@@ -1,17 +1,17 @@
 package dev.muster.faults.packet;
 
-/** The checksum of IPv4, TCP and UDP: the complement of the sum of 16-bit words in ones' complement (RFC 1071). */
+/** The checksum of IPv4, TCP and UDP: the ones' complement of the ones' complement sum of 16-bit words (RFC 1071). */
 final class InternetChecksum {
     private static final int TCP_PROTOCOL = 6;
 
     private InternetChecksum() {}
 
-    /** Over {@code length} bytes from {@code offset}; 0 if the right checksum is among them. */
+    /** Returns the checksum of a byte range. The result is 0 if the range already contains a correct checksum. */
     static int compute(byte[] bytes, int offset, int length) {
         return foldAndComplement(sumWords(bytes, offset, length));
     }
 
-    /** Over a TCP segment and the pseudo header of the IPv4 packet it is in (RFC 9293, section 3.1). */
+    /** Returns the checksum of a TCP segment, including the IPv4 pseudo-header (RFC 9293, section 3.1). */
     static int computeTcp(byte[] packet, int headerBytes, int length) {
         int segmentBytes = length - headerBytes;
         return foldAndComplement(

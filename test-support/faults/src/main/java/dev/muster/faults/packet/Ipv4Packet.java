@@ -4,7 +4,7 @@ import dev.muster.faults.Chance;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** An IPv4 packet (RFC 791). Immutable, if nobody changes the bytes it was made from. */
+/** An IPv4 packet (RFC 791). It is immutable as long as the array that backs it is not modified. */
 public final class Ipv4Packet {
     private static final int MIN_HEADER_BYTES = 20;
     private static final int FRAGMENT_OFFSET_MASK = 0x1FFF;
@@ -19,7 +19,7 @@ public final class Ipv4Packet {
         this.headerBytes = headerBytes;
     }
 
-    /** The packet in these bytes, which are not copied; empty if they are not one whole IPv4 packet. */
+    /** Wraps the bytes without copying them, or returns empty if they are not exactly one IPv4 packet. */
     public static Optional<Ipv4Packet> parse(byte[] bytes) {
         if (bytes.length < MIN_HEADER_BYTES || bytes[0] >>> 4 != 4) {
             return Optional.empty();
@@ -30,22 +30,19 @@ public final class Ipv4Packet {
         return isWellFormed ? Optional.of(new Ipv4Packet(bytes, headerBytes)) : Optional.empty();
     }
 
-    /** Of header and payload, in bytes. */
+    /** Returns the total length in bytes, including the header. */
     public int length() {
         return bytes.length;
     }
 
-    /** Writes all of it. */
     public void writeTo(ByteBuffer target) {
         target.put(bytes);
     }
 
-    /** The address it comes from. */
     public int sourceAddress() {
         return intAt(12);
     }
 
-    /** The address it goes to. */
     public int destinationAddress() {
         return intAt(16);
     }
@@ -79,9 +76,9 @@ public final class Ipv4Packet {
     }
 
     /**
-     * The same with one bit of the payload flipped, which these random bits choose, and the checksums as they were: as after
-     * a fault of a memory or a wire that no link checks. Where there is no payload, a bit of the transport's header, but not
-     * of its ports. The checksum of TCP finds every single bit, and so does that of UDP where it is used.
+     * Returns a copy with one random payload bit flipped and the checksums unchanged, like a hardware fault that the
+     * link layer does not detect. If there is no payload, a bit of the transport header is flipped instead, but never
+     * one of the ports. The TCP checksum detects every single-bit error, and so does the UDP checksum if it is in use.
      */
     Ipv4Packet withFlippedBit(long randomBits) {
         int payloadStart = payloadOffset();

@@ -1,19 +1,19 @@
 package dev.muster.faults.packet;
 
-/** Why a packet went no further. */
+/** The reason why the switch dropped a packet. */
 public enum PacketDropReason {
-    /** Its direction was cut when it would have arrived. */
+    /** The direction was cut at the time when the packet would have arrived. */
     CUT,
-    /** By chance. */
+    /** The packet was dropped by random loss. */
     LOST,
-    /** It found the queue of a narrow link full. */
+    /** The queue of a bandwidth-limited link was full. */
     QUEUE_FULL,
-    /** Too many packets of all links were under way. */
+    /** The limit on in-flight packets across all links was reached. */
     TOO_MANY_UNDER_WAY,
-    /** It belongs to a connection that was reset; its sender was told. */
+    /** The packet belongs to a connection that was reset; its sender received another reset. */
     RESET,
-    /** Nobody has the address it was sent to, or its sender does not have the one it came from. */
+    /** No node has the destination address, or the source address is not the sender's. */
     NO_NODE,
-    /** It is no IPv4 packet, or a broken one. */
+    /** The bytes are not a well-formed IPv4 packet. */
     NOT_IPV4
 }

@@ -11,9 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** One direction between two nodes: the same law as in the simulator, for packets in place of messages. */
+/**
+ * One direction between two nodes in a {@link PacketSwitch}. It applies the same fault model to packets as the
+ * simulator applies to messages.
+ */
 final class PacketLink {
-    /** Packets recorded for replay; the oldest is forgotten. */
+    /** The number of recent packets that are kept for replay. */
     static final int REPLAY_BUFFER_SIZE = 256;
 
     private final String to;
@@ -44,7 +47,10 @@ final class PacketLink {
         return state;
     }
 
-    /** What waits for a bandwidth that holds no more goes on as it was, but nobody waits for it. */
+    /**
+     * When the bandwidth changes, packets that are already queued keep their arrival times, but new packets do not wait
+     * behind them.
+     */
     void setState(LinkState newState) {
         if (!newState.faults().bandwidth().equals(state.faults().bandwidth())) {
             isBusyTimeSet = false;
@@ -64,7 +70,7 @@ final class PacketLink {
         dropped.merge(reason, 1L, Long::sum);
     }
 
-    /** Puts a packet on its way, if its faults let it. */
+    /** Applies the link's faults to a packet and schedules the resulting copies for delivery. */
     void transmit(long nowNanos, long randomBits, Ipv4Packet packet) {
         LinkFaults faults = state.faults();
         long queuedNanos = faults.bandwidth().isLimited() ? reserveBandwidth(nowNanos, faults.bandwidth(), packet) : 0;
@@ -97,7 +103,7 @@ final class PacketLink {
         return probability > 0 && Chance.unit(Chance.mixed(randomBits + salt)) < probability;
     }
 
-    /** The time until the packet has passed the bottleneck, or -1 when it found the queue full. */
+    /** Returns the nanoseconds until the packet has passed the bandwidth limit, or -1 if the queue is full. */
     private long reserveBandwidth(long nowNanos, Bandwidth bandwidth, Ipv4Packet packet) {
         long waitNanos = isBusyTimeSet ? Math.max(0, busyUntilNanos - nowNanos) : 0;
         long transmitNanos = bandwidth.nanosFor(packet.length());
@@ -109,7 +115,7 @@ final class PacketLink {
         return waitNanos + transmitNanos;
     }
 
-    /** One copy, with a delay and a corruption of its own. */
+    /** Schedules one copy of a packet. Delay, reordering and corruption are sampled separately for each copy. */
     private void scheduleCopy(long nowNanos, long departureNanos, long randomBits, Ipv4Packet packet) {
         LinkFaults faults = state.faults();
         long arrivalNanos = departureNanos + faults.delay().drawn(randomBits);

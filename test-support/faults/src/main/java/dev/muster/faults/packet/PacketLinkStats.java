@@ -3,15 +3,16 @@ package dev.muster.faults.packet;
 import java.util.SortedMap;
 
 /**
- * What one direction has counted, in packets. {@code sent + duplicated + replayed = arrived + all dropped + under way}.
+ * The packet counters of one direction. They satisfy {@code sent + duplicated + replayed = arrived + dropped + in
+ * flight}.
  *
- * @param sent by the node at its beginning
- * @param duplicated second copies
- * @param replayed earlier ones brought along
- * @param corrupted copies in which a bit was flipped
- * @param heldBack copies that were to be overtaken
- * @param arrived at the node at its end
- * @param dropped by reason; reasons that did not occur are left out; unmodifiable
+ * @param sent the packets that the sending node sent
+ * @param duplicated the extra copies created by duplication
+ * @param replayed the earlier packets that were sent again
+ * @param corrupted the copies in which a bit was flipped
+ * @param heldBack the copies that were held back for reordering
+ * @param arrived the packets delivered to the receiving node
+ * @param dropped the dropped packets by reason, without reasons that did not occur; unmodifiable
  */
 public record PacketLinkStats(
         long sent,
@@ -21,7 +22,7 @@ public record PacketLinkStats(
         long heldBack,
         long arrived,
         SortedMap<PacketDropReason, Long> dropped) {
-    /** So many were dropped for this reason. */
+    /** Returns the number of packets that were dropped for the given reason. */
     public long dropped(PacketDropReason reason) {
         return dropped.getOrDefault(reason, 0L);
     }

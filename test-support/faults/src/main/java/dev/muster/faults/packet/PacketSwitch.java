@@ -15,11 +15,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what becomes of each packet that one node sends to another, as the state of that direction says.
+ * Decides the fate of each packet between two nodes according to the {@link LinkState} of its direction.
  *
- * <p>Delays are drawn for each packet alone, so a delay with a range reorders. A cut is looked at when a packet would
- * arrive, as in the simulator: what is under way when the cut begins is lost. Bandwidth, loss, duplication, replay and delay
- * follow the law of the simulator's wire, with the packet's whole length as its size. Not thread safe: its owner locks.
+ * <p>Delays are sampled per packet, so a delay range reorders packets. As in the simulator, a cut is checked at arrival
+ * time, so packets that are in flight when a cut begins are lost. Bandwidth, loss, duplication, replay and delay also
+ * follow the simulator's model, with the total packet length as the message size. Not thread safe.
  */
 public final class PacketSwitch {
     private final RandomGenerator random;
@@ -32,9 +32,9 @@ public final class PacketSwitch {
     private final Map<PacketDropReason, Long> unroutable = new EnumMap<>(PacketDropReason.class);
 
     /**
-     * A switch without nodes.
+     * Creates a switch without nodes.
      *
-     * @param capacity how many packets may be under way at most, at least 1; one beyond that is dropped
+     * @param capacity the maximum number of in-flight packets, at least 1; further packets are dropped
      */
     public PacketSwitch(RandomGenerator random, int capacity) {
         this.random = random;
@@ -42,9 +42,9 @@ public final class PacketSwitch {
     }
 
     /**
-     * Adds a node with this IPv4 address.
+     * Adds a node with the given IPv4 address.
      *
-     * @throws IllegalArgumentException if the name or the address is taken
+     * @throws IllegalArgumentException if the name or the address is already in use
      */
     public void attach(String name, int address) {
         if (addresses.containsKey(name) || names.containsKey(address)) {
@@ -69,20 +69,19 @@ public final class PacketSwitch {
     }
 
     /**
-     * Replaces what holds for a direction.
+     * Replaces the state of a direction.
      *
-     * @throws IllegalArgumentException if an end is not attached
+     * @throws IllegalArgumentException if one of the nodes is not attached
      */
     public void setState(Direction direction, LinkState state) {
         requireLink(direction).setState(state);
     }
 
-    /** What holds for a direction. */
     public LinkState state(Direction direction) {
         return requireLink(direction).state();
     }
 
-    /** What a direction has counted. */
+    /** Returns a snapshot of the direction's packet counters. */
     public PacketLinkStats stats(Direction direction) {
         return requireLink(direction).stats();
     }
@@ -96,22 +95,24 @@ public final class PacketSwitch {
         return link;
     }
 
-    /** All directions, in order. */
+    /** Returns all directions between attached nodes, sorted. */
     public List<Direction> directions() {
         return List.copyOf(links.keySet());
     }
 
-    /** What was dropped before it was on any link, by reason. */
+    /** Returns the number of packets that were dropped before they reached a link, by reason. */
     public SortedMap<PacketDropReason, Long> unroutableDrops() {
         return Collections.unmodifiableSortedMap(new TreeMap<>(unroutable));
     }
 
-    /** How many packets are under way. */
     public int inFlightCount() {
         return inFlight.size();
     }
 
-    /** Takes what the node {@code from} sends; what arrives now, this packet or others. */
+    /**
+     * Accepts a packet from the node {@code from} and returns all deliveries that are now due, which may include this
+     * packet.
+     */
     public List<PacketDelivery> receive(long nowNanos, String from, byte[] bytes) {
         long randomBits = random.nextLong();
         Optional<Ipv4Packet> packet = Ipv4Packet.parse(bytes);
@@ -144,7 +145,7 @@ public final class PacketSwitch {
         unroutable.merge(reason, 1L, Long::sum);
     }
 
-    /** What has arrived by now. */
+    /** Removes and returns the deliveries that are due at {@code nowNanos}. */
     public List<PacketDelivery> tick(long nowNanos) {
         List<PacketDelivery> deliveries = new ArrayList<>(1);
         for (InFlightQueue.InFlightPacket next = inFlight.pollArrived(nowNanos);
@@ -170,16 +171,17 @@ public final class PacketSwitch {
                 && TcpSegment.parse(packet).filter(TcpSegment::isBareAck).isPresent();
     }
 
-    /** How long until something arrives, if nothing is sent until then; {@link Long#MAX_VALUE} if nothing is under way. */
+    /** Returns the time until the next in-flight packet is due, or {@link Long#MAX_VALUE} if there is none. */
     public long nanosUntilNextArrival(long nowNanos) {
         return inFlight.nanosUntilNextArrival(nowNanos);
     }
 
     /**
-     * Breaks all TCP connections between the two that have been seen, the last 4096 of all nodes; what tells
-     * their ends arrives now, whatever holds for the directions.
+     * Resets the tracked TCP connections between the two nodes; the switch tracks the 4096 most recently used
+     * connections.
      *
-     * @throws IllegalArgumentException if one is not attached
+     * @return the RST packets, which are to be delivered immediately, regardless of cuts and other faults
+     * @throws IllegalArgumentException if one of the nodes is not attached
      */
     public List<PacketDelivery> reset(String first, String second) {
         requireLink(new Direction(first, second));

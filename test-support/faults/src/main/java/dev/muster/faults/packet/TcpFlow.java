@@ -5,18 +5,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One TCP connection as it looks from between its ends: enough to break it in a way that both believe.
+ * Tracks the sequence numbers of one TCP connection, so that the switch can forge resets that both ends accept.
  *
- * <p>An end believes a reset only if its sequence number is exactly the next one it expects; to one that is merely in its
- * window it answers with an acknowledgement that names the right one (RFC 5961, section 3.2). So both ends are sent a
- * reset that guesses, and whatever an end still sends is dropped and answered with a reset that cannot miss.
+ * <p>An endpoint accepts a reset only if its sequence number is exactly the next one expected. If the number is merely
+ * within the window, it responds with a challenge ACK that contains the right one (RFC 5961, section 3.2). Both ends
+ * are therefore first sent resets with estimated numbers. Any segment that an end sends afterward is dropped and
+ * answered with a reset that has the exact number.
  */
 final class TcpFlow {
     private final Endpoint lower;
     private final Endpoint higher;
     private boolean isReset;
 
-    /** What one end has said. */
+    /** The highest sequence and acknowledgment numbers that one end has sent. */
     private static final class Endpoint {
         final long addressAndPort;
         boolean hasSent;
@@ -45,7 +46,7 @@ final class TcpFlow {
         }
     }
 
-    /** Which connection: the same for both directions. */
+    /** Identifies a connection by its two endpoints, regardless of direction. */
     record Key(long lower, long higher) {
         static Key of(TcpSegment segment) {
             return new Key(Math.min(segment.from(), segment.to()), Math.max(segment.from(), segment.to()));
@@ -63,7 +64,10 @@ final class TcpFlow {
         this.higher = new Endpoint(key.higher());
     }
 
-    /** Takes note of a segment; whether it belongs to a connection that has been broken, and must not pass. */
+    /**
+     * Records a segment and returns whether its connection has been reset, in which case it must be dropped. A SYN
+     * starts a new connection.
+     */
     boolean trackAndCheckReset(TcpSegment segment) {
         if (segment.isInitialSyn()) {
             isReset = false;
@@ -74,7 +78,7 @@ final class TcpFlow {
         return isReset;
     }
 
-    /** Breaks it; what tells both ends. */
+    /** Marks the connection as reset and returns the RST packets for both ends. */
     List<Ipv4Packet> forceReset() {
         isReset = true;
         List<Ipv4Packet> resets = new ArrayList<>();
@@ -97,7 +101,10 @@ final class TcpFlow {
                 .toPacket();
     }
 
-    /** The reset for the sender of a segment of a connection that has been broken. */
+    /**
+     * Returns the reset with which to answer a segment of a reset connection, or empty if the segment is itself a
+     * reset.
+     */
     static Optional<Ipv4Packet> resetReplyTo(TcpSegment segment) {
         if (segment.isReset()) {
             return Optional.empty();

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The connections seen, at most so many; the one that was quiet longest is forgotten. Not thread safe. */
+/** A bounded table of observed TCP connections, which evicts the least recently used one. Not thread safe. */
 final class TcpFlowTable {
     static final int CAPACITY = 4096;
 
@@ -16,12 +16,12 @@ final class TcpFlowTable {
         }
     };
 
-    /** Takes note of a segment; whether it belongs to a connection that has been broken. */
+    /** Records a segment and returns whether its connection has been reset. */
     boolean trackAndCheckReset(TcpSegment segment) {
         return flows.computeIfAbsent(TcpFlow.Key.of(segment), TcpFlow::new).trackAndCheckReset(segment);
     }
 
-    /** Breaks all between the two; what tells their ends. */
+    /** Resets all connections between the two addresses and returns the RST packets for their ends. */
     List<Ipv4Packet> resetAllBetween(int firstAddress, int secondAddress) {
         List<Ipv4Packet> resets = new ArrayList<>();
         flows.forEach((key, flow) -> {

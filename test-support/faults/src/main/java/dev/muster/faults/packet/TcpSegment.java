@@ -4,14 +4,14 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * What a packet says in TCP (RFC 9293, section 3.1).
+ * The header fields of a TCP segment (RFC 9293, section 3.1).
  *
- * @param from the sender's address and port
- * @param to the receiver's
- * @param sequence of its first byte
- * @param acknowledgement the next byte its sender expects, if {@link #isAck}
- * @param flags as on the wire
- * @param payloadBytes without the header
+ * @param from the sender's address and port, as packed by {@link #endpoint}
+ * @param to the receiver's address and port
+ * @param sequence the sequence number of the first byte
+ * @param acknowledgement the next sequence number that the sender expects; valid only if {@link #isAck}
+ * @param flags the TCP flags, as on the wire
+ * @param payloadBytes the length of the payload
  */
 record TcpSegment(long from, long to, int sequence, int acknowledgement, int flags, int payloadBytes) {
     private static final int HEADER_BYTES = 20;
@@ -22,7 +22,7 @@ record TcpSegment(long from, long to, int sequence, int acknowledgement, int fla
     private static final int URG = 32;
     private static final int TIME_TO_LIVE = 64;
 
-    /** Empty if it is none, or a fragment of one. */
+    /** Returns empty if the packet is not TCP or is a fragment. */
     static Optional<TcpSegment> parse(Ipv4Packet packet) {
         int offset = packet.headerBytes();
         if (!packet.isTcp() || packet.isFragment() || packet.length() < offset + HEADER_BYTES) {
@@ -41,12 +41,12 @@ record TcpSegment(long from, long to, int sequence, int acknowledgement, int fla
         return (long) address << 16 | port;
     }
 
-    /** What resets a connection, for the one at its end {@code to}. */
+    /** Creates an RST segment addressed to {@code to}. */
     static TcpSegment reset(long from, long to, int sequence, int acknowledgement) {
         return new TcpSegment(from, to, sequence, acknowledgement, RST | ACK, 0);
     }
 
-    /** The sequence number after it; SYN and FIN count as a byte. */
+    /** Returns the sequence number that follows this segment. SYN and FIN each count as one byte. */
     int nextSequence() {
         return sequence + payloadBytes + (hasFlag(SYN) ? 1 : 0) + (hasFlag(FIN) ? 1 : 0);
     }
@@ -59,14 +59,14 @@ record TcpSegment(long from, long to, int sequence, int acknowledgement, int fla
         return hasFlag(RST);
     }
 
-    /** Whether it asks for a new connection. */
+    /** Returns whether this segment requests a new connection. */
     boolean isInitialSyn() {
         return hasFlag(SYN) && !hasFlag(ACK);
     }
 
     /**
-     * Whether it says nothing but what has arrived, which includes how much more may, and that the connection which the
-     * receiver asked for has come about.
+     * Returns whether this segment only acknowledges: it has no payload and no FIN, RST or URG flag. Window updates and
+     * SYN-ACKs qualify.
      */
     boolean isBareAck() {
         return hasFlag(ACK) && payloadBytes == 0 && (flags & (FIN | RST | URG)) == 0;
@@ -76,7 +76,7 @@ record TcpSegment(long from, long to, int sequence, int acknowledgement, int fla
         return (flags & flag) != 0;
     }
 
-    /** A packet without payload that says this. */
+    /** Builds an IPv4 packet with this header, valid checksums and no payload. */
     Ipv4Packet toPacket() {
         ByteBuffer packet = ByteBuffer.allocate(2 * HEADER_BYTES);
         packet.put((byte) 0x45)

@@ -1,6 +1,6 @@
 /**
- * A switch for IPv4 packets whose links are faulty: a state machine in virtual time, without sockets, threads and clocks.
- * Checksums after RFC 1071, resets after RFC 9293 and RFC 5961.
+ * An IPv4 packet switch with faulty links. It is a pure state machine, without sockets, threads or clocks. Checksums
+ * follow RFC 1071, and TCP resets follow RFC 9293 and RFC 5961.
  */
 @NullMarked
 package dev.muster.faults.packet;

@@ -7,7 +7,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 
-/** One of the two TCP connections that a {@link ProxiedConnection} joins. Not thread safe: the thread of the proxy owns it. */
+/** One of the two sockets that a {@link ProxiedConnection} connects. Confined to the proxy thread. */
 final class ConnectionLeg {
     private final SocketChannel channel;
     private final SelectionKey key;
@@ -15,7 +15,7 @@ final class ConnectionLeg {
     private final StreamBuffer outbound;
     private boolean isClosed;
 
-    /** {@code inbound} holds what it has sent, {@code outbound} what it is to receive. */
+    /** {@code inbound} buffers the bytes read from this socket, and {@code outbound} the bytes to be written to it. */
     ConnectionLeg(
             SocketChannel channel,
             Selector selector,
@@ -55,7 +55,10 @@ final class ConnectionLeg {
         return !isClosed && key.isValid() && key.isReadable();
     }
 
-    /** Asks to be told when it can be read or written, as its pipes need it. */
+    /**
+     * Registers interest in reading while the inbound buffer has room, and in writing while the outbound buffer is
+     * blocked.
+     */
     void updateInterestOps() {
         if (!isClosed && key.isValid()) {
             int read = inbound.canAcceptBytes() ? SelectionKey.OP_READ : 0;
@@ -71,13 +74,13 @@ final class ConnectionLeg {
         ResourceCleanup.closeQuietly(channel);
     }
 
-    /** Ends it so that its peer sees a reset. */
+    /** Closes the socket so that its peer sees a reset. */
     void reset() {
         if (!isClosed) {
             try {
                 channel.setOption(StandardSocketOptions.SO_LINGER, 0);
             } catch (IOException alreadyBroken) {
-                // its peer knows
+                // The connection is already broken, so the peer sees an error anyway.
             }
             close();
         }

@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * 254 loopback addresses, {@code 127.A.B.1} to {@code 127.A.B.254}, that no other network of this machine uses until this is
- * closed. Not thread safe.
+ * Allocates addresses from a block of 254 loopback addresses, {@code 127.A.B.1} to {@code 127.A.B.254}. No other
+ * network on this machine uses the block until it is closed. Not thread safe.
  */
 final class LoopbackBlock implements AutoCloseable {
-    /** Where a person can add addresses beforehand, on a system that has but one. */
+    /** The block in which a user can add aliases by hand on systems that have only 127.0.0.1. */
     private static final String FALLBACK_PREFIX = "127.64.0.";
 
     private static final int MAX_ADDRESSES = 254;
@@ -30,7 +30,9 @@ final class LoopbackBlock implements AutoCloseable {
         this.claim = claim;
     }
 
-    /** The first free one, in an order that differs from process to process. */
+    /**
+     * Claims the first free block. The search order depends on the process id, so concurrent processes rarely collide.
+     */
     static LoopbackBlock claimFirstFree() throws IOException {
         for (String prefix : candidatePrefixes(ProcessHandle.current().pid())) {
             Optional<LoopbackClaim> claim = LoopbackClaim.tryAcquire(prefix + "1");
@@ -50,7 +52,7 @@ final class LoopbackBlock implements AutoCloseable {
         return candidates;
     }
 
-    /** Why there is none to be had on this machine, as a clause after "because"; empty if there is. */
+    /** Returns the reason why this machine has no usable block, phrased to follow "because", or empty if it has one. */
     static Optional<String> unavailableReason() {
         boolean hasFullLoopbackRange = canBind(
                 "127." + MIN_SECOND_OCTET + "." + ProcessHandle.current().pid() % 256 + ".1");
@@ -72,9 +74,9 @@ final class LoopbackBlock implements AutoCloseable {
     }
 
     /**
-     * The next address.
+     * Returns the next unused address.
      *
-     * @throws IOException if all are used
+     * @throws IOException if all addresses are in use
      */
     InetAddress allocateAddress() throws IOException {
         if (used == MAX_ADDRESSES) {

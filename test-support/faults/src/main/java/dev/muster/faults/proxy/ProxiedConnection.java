@@ -11,15 +11,17 @@ import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection through the proxy: the leg of its opener, the leg to the node that listens, and a {@link StreamBuffer} each way.
+ * One connection through the proxy. It consists of the client's socket, the socket to the target node and one
+ * {@link StreamBuffer} per direction.
  *
  * <pre>
- * HELD --direction is not cut--> CONNECTING --connected--> OPEN --both ways closed, or reset--> ENDED
- *   \--opener gave up--> ENDED       \--refused--> OPEN, as if the node had reset it at once
+ * HELD --direction is open--&gt; CONNECTING --connected--&gt; OPEN --both streams closed, or reset--&gt; ENDED
+ * HELD --client closed--&gt; ENDED
+ * CONNECTING --refused--&gt; OPEN, as if the node had reset the connection immediately
  * </pre>
  *
- * A broken leg resets the other one, behind what it had sent: in a direction that is cut, once that is healed. Not thread
- * safe: the thread of the proxy owns it.
+ * <p>When one socket breaks, the other is reset after the buffered bytes have been delivered. In a cut direction, that
+ * happens once the cut heals. Confined to the proxy thread.
  */
 final class ProxiedConnection {
     private enum State {
@@ -52,12 +54,12 @@ final class ProxiedConnection {
         return state == State.ENDED;
     }
 
-    /** Whether its opener is the {@code from} of the direction. */
+    /** Returns whether the client is the sending node of {@code link}. */
     boolean wasOpenedAlong(ProxyLink link) {
         return route.forward().equals(link);
     }
 
-    /** Takes in what a leg has for it. */
+    /** Completes the connection attempt or reads from the socket that became ready, and then writes what is due. */
     void onKeyReady(SelectionKey key, ByteBuffer scratch, long nowNanos) {
         if (state == State.CONNECTING && server != null && key == server.key()) {
             finishConnecting(server, nowNanos);
@@ -80,7 +82,7 @@ final class ProxiedConnection {
         }
     }
 
-    /** Does what can be done now, and asks to be told when there is more. */
+    /** Makes all progress that is possible now, and updates the selector interests of both sockets. */
     void pump(long nowNanos) {
         if (state == State.HELD) {
             connectUnlessCut(nowNanos);
@@ -102,7 +104,7 @@ final class ProxiedConnection {
         }
     }
 
-    /** As if the first packet of the connection had not arrived: who gives up meanwhile leaves nothing behind. */
+    /** Emulates a lost SYN: the target node never sees a connection that the client closes during the cut. */
     private void connectUnlessCut(long nowNanos) {
         if (client.isClosed() || !forward.isSourceOpen()) {
             close();
@@ -141,7 +143,7 @@ final class ProxiedConnection {
         }
     }
 
-    /** The refusal is an answer, too: it passes as a reset does, in a direction that is cut once that is healed. */
+    /** A refusal travels back like a reset, so in a cut direction the client sees it only after the cut heals. */
     private void onConnectFailed(@Nullable SocketChannel channel, long nowNanos) {
         if (server == null) {
             reset();
@@ -161,7 +163,7 @@ final class ProxiedConnection {
                 case CLOSED -> sink.channel().shutdownOutput();
                 case RESET -> sink.reset();
                 case WRITTEN, BLOCKED -> {
-                    // asked for when needed
+                    // updateInterestOps() registers for the next write if one is needed.
                 }
             }
         } catch (IOException broken) {
@@ -175,7 +177,7 @@ final class ProxiedConnection {
         leg.outbound().onSinkClosed();
     }
 
-    /** Ends it so that both ends see a reset. */
+    /** Closes both sockets so that both ends see a reset. */
     void reset() {
         if (state != State.ENDED) {
             route.forward().trafficCounters().countReset();
@@ -187,7 +189,7 @@ final class ProxiedConnection {
         }
     }
 
-    /** Ends it. */
+    /** Closes both sockets normally. */
     void close() {
         client.close();
         if (server != null) {
@@ -196,7 +198,10 @@ final class ProxiedConnection {
         state = State.ENDED;
     }
 
-    /** How long until time alone lets something go on; {@link Long#MAX_VALUE} = never. */
+    /**
+     * Returns the time until a buffered chunk is due in either direction, or {@link Long#MAX_VALUE} if none is
+     * scheduled.
+     */
     long nanosUntilNextWrite(long nowNanos) {
         return state == State.OPEN
                 ? Math.min(forward.nanosUntilNextWrite(nowNanos), reverse.nanosUntilNextWrite(nowNanos))

@@ -3,16 +3,16 @@ package dev.muster.faults.proxy;
 import dev.muster.faults.LinkState;
 
 /**
- * One direction between two nodes, or from or to somebody who is no node: what holds for it and what has passed.
+ * The faults and traffic counters of one direction, either between two nodes or between a node and external clients.
  *
- * @param name for a person
+ * @param name the display name
  */
 record ProxyLink(String name, StreamFaults faults, TrafficCounters trafficCounters) {
     static ProxyLink create(String name, long seed) {
         return new ProxyLink(name, new StreamFaults(seed), new TrafficCounters());
     }
 
-    /** As one line for a person. */
+    /** Returns the state and the counters as one human-readable line. */
     String describe() {
         LinkState state = faults.state();
         String stateText = state.equals(LinkState.CLEAR) ? "clear" : state.passage() + " " + state.faults();
@@ -24,7 +24,7 @@ record ProxyLink(String name, StreamFaults faults, TrafficCounters trafficCounte
         return name;
     }
 
-    /** What has passed in one direction between two nodes. Not thread safe: the thread of the proxy owns it. */
+    /** Counts the traffic in one direction. Confined to the proxy thread. */
     static final class TrafficCounters {
         private long connections;
         private long readBytes;

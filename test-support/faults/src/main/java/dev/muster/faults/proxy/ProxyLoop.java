@@ -23,22 +23,23 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one thread of a proxy: accepts, reads, waits and writes without ever blocking on a connection, and carries out what
- * others ask of it between two rounds. {@link #callOnProxyThread} and {@link #close} may be called from any thread.
+ * The single event loop thread of the proxy. It accepts, reads and writes all connections with non-blocking I/O, and
+ * runs tasks from other threads between iterations. {@link #callOnProxyThread} and {@link #close} may be called from
+ * any thread.
  */
 final class ProxyLoop implements AutoCloseable {
-    /** The most connections at a time; while there are so many, further ones wait in the backlog of the system. */
+    /** While this many connections are open, further ones wait in the kernel's accept backlog. */
     static final int MAX_CONNECTIONS = 512;
 
     private static final int BACKLOG = 128;
-    /** Small, so that a sender soon feels that nobody reads. */
+    /** Kept small, so that a sender feels back-pressure soon after the proxy stops reading. */
     private static final int RECEIVE_BUFFER_BYTES = 128 * 1024;
 
     private static final long TIMEOUT_SECONDS = 10;
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final long ACCEPT_RETRY_NANOS = 100 * NANOS_PER_MILLI;
 
-    /** A place where connections to one node are accepted. */
+    /** The server socket that accepts connections on behalf of one node. */
     private record Listener(ProxyRoutingTable.NodeAddresses addresses, ServerSocketChannel channel) {}
 
     private final ProxyRoutingTable routingTable;
@@ -68,9 +69,9 @@ final class ProxyLoop implements AutoCloseable {
     }
 
     /**
-     * Runs {@code task} in the thread of the proxy and returns its result once it is in force.
+     * Runs {@code task} on the proxy thread, waits for it and returns its result.
      *
-     * @throws IllegalStateException if the proxy has ended
+     * @throws IllegalStateException if the proxy has stopped or does not run the task in time
      */
     <T> T callOnProxyThread(Callable<T> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
@@ -113,7 +114,7 @@ final class ProxyLoop implements AutoCloseable {
         }
     }
 
-    /** Accepts connections to {@code addresses} from now on. */
+    /** Starts accepting connections at the node's advertised address. */
     void listen(ProxyRoutingTable.NodeAddresses addresses) throws IOException {
         ServerSocketChannel channel = ServerSocketChannel.open();
         try {
@@ -129,7 +130,7 @@ final class ProxyLoop implements AutoCloseable {
         }
     }
 
-    /** Resets all connections whose opener sends by one of the two. In the thread of the proxy. */
+    /** Resets all connections that were opened along either link. Must be called on the proxy thread. */
     void resetConnections(ProxyLink forward, ProxyLink reverse) {
         connections.stream()
                 .filter(connection -> connection.wasOpenedAlong(forward) || connection.wasOpenedAlong(reverse))
@@ -137,7 +138,7 @@ final class ProxyLoop implements AutoCloseable {
         completePendingCloses();
     }
 
-    /** A closed channel says goodbye only at the next selection. */
+    /** A registered channel closes its socket only during the next selection, so this forces one. */
     private void completePendingCloses() {
         try {
             selector.selectNow();
@@ -147,7 +148,7 @@ final class ProxyLoop implements AutoCloseable {
         }
     }
 
-    /** All connections, for a person. In the thread of the proxy. */
+    /** Returns a human-readable list of all connections. Must be called on the proxy thread. */
     String describe() {
         String problem = lastError == null ? "" : "\nlast error: " + lastError;
         return connections.size() + " connections" + (isAcceptPaused ? ", no more are accepted now" : "") + problem
@@ -185,7 +186,7 @@ final class ProxyLoop implements AutoCloseable {
         selector.selectedKeys().clear();
     }
 
-    /** Wakes at the next millisecond: late by less than one, and never in a tight loop. */
+    /** Rounds the timeout up to a whole millisecond, so that the loop never spins and is less than 1 ms late. */
     private void select(long waitNanos) throws IOException {
         if (waitNanos == 0) {
             selector.selectNow();
@@ -226,7 +227,8 @@ final class ProxyLoop implements AutoCloseable {
                         selector, accepted, routingTable.route(from, listener.addresses()), nowNanos));
             }
         } catch (IOException failure) {
-            // The opener has gone already, or there are too many open files: the second would come again at once.
+            // Either the client has already disconnected or there are too many open files. The latter would recur
+            // immediately, so back off.
             lastError = "Failed to accept a connection: " + failure;
             acceptRetryNanos = nowNanos + ACCEPT_RETRY_NANOS;
             ResourceCleanup.closeQuietly(accepted);
@@ -256,7 +258,7 @@ final class ProxyLoop implements AutoCloseable {
         }
     }
 
-    /** Resets all connections, stops listening and waits for the thread to end, at most 10 s. */
+    /** Resets all connections, stops listening and waits up to 10 seconds for the thread to exit. */
     @Override
     public void close() {
         isClosed = true;

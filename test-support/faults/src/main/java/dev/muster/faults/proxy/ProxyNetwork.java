@@ -18,28 +18,29 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A network in which each node is known by a loopback address of its own, where a proxy in this JVM listens; the node itself
- * listens at the same address on another port. The proxy knows by the source address of a connection which node opened it,
- * so the connections of a node must leave from its own address. Those from elsewhere pass without faults. Needs no
- * privilege. Thread safe.
+ * A network in which each node advertises its own loopback address, on which a TCP proxy in this JVM listens. The node
+ * itself listens on another port of the same address. Requires no privileges. Thread safe.
  *
- * <p>The faults are those of streams. What a direction holds or loses is content; the proxy answers for both ends, so:
+ * <p>The proxy identifies the connecting node by the source address, so a node must open its connections from its own
+ * address. Connections from other addresses pass without faults.
+ *
+ * <p>The proxy terminates TCP on both sides, so the faults apply to byte streams and not to packets:
  *
  * <ul>
- *   <li>A cut holds the bytes of its direction, up to 256 KiB of a connection, and the end of a stream or a reset behind
- *       them; then the sender's window fills. After the heal they go on in order: nothing is lost, as TCP would have sent
- *       it again.
- *   <li>To connect along a cut succeeds, where without a proxy it would take until it timed out: the opener meets a black
- *       hole only once it is connected. The node learns of it after the heal, unless the opener has given up. Against a cut
- *       of one direction connections come about, and carry what the opener sends.
- *   <li>To connect to a node that does not listen succeeds, too, and is reset at once, where it would be refused.
- *   <li>A delay is that of chunks as they are read; jitter stretches but never reorders. To connect takes none.
- *   <li>Bandwidth is shared by all connections of a direction; who sends more than it carries is slowed down.
- *   <li>Corruption flips one bit in a chunk of at most 1460 bytes, which reaches the application: the checksum of the
- *       packet is right again behind the proxy.
+ *   <li>A cut buffers up to 256 KiB per connection, followed by any close or reset, and then the sender's window fills.
+ *       After the cut heals, all bytes are delivered in order, as TCP retransmission would deliver them.
+ *   <li>Connecting in a cut direction succeeds, where a real network would time out, but no data gets through. The
+ *       target node sees the connection after the cut heals, unless the client has closed it by then. In the open
+ *       direction of a one-way cut, connections work and carry the client's data.
+ *   <li>Connecting to a node that is not listening succeeds and is reset immediately, instead of being refused.
+ *   <li>Delays apply to each chunk as it is read. A delay range never reorders bytes, and connecting is not delayed.
+ *   <li>All connections of a direction share its bandwidth, and a sender that exceeds it is slowed down.
+ *   <li>Corruption flips one bit in a chunk of at most 1460 bytes. The application receives it, because the proxy sends
+ *       the chunk with a valid checksum.
  * </ul>
  *
- * <p>There are at most 512 connections at a time, of at most 512 KiB each; further ones wait. All of it ends with this JVM.
+ * <p>The proxy serves at most 512 connections at a time, each with at most 512 KiB of buffers; further connections
+ * wait. Nothing outlives this JVM.
  */
 public final class ProxyNetwork implements FaultyNetwork {
     private static final int FIRST_ADVERTISED_PORT = 25_520;
@@ -65,16 +66,19 @@ public final class ProxyNetwork implements FaultyNetwork {
         this.loop = loop;
     }
 
-    /** Why there is no such network on this machine, as a clause after "because"; empty if there is. */
+    /**
+     * Returns the reason why this machine does not support the network, phrased to follow "because", or empty if it
+     * does.
+     */
     public static Optional<String> unavailable() {
         return LoopbackBlock.unavailableReason();
     }
 
     /**
-     * A new one, without nodes.
+     * Opens a network without nodes.
      *
-     * @param seed of all chance in it
-     * @throws IOException if the machine refuses
+     * @param seed the seed for all random delays and corruption
+     * @throws IOException if no block of loopback addresses is free or the proxy cannot start
      */
     public static ProxyNetwork open(long seed) throws IOException {
         LoopbackBlock block = LoopbackBlock.claimFirstFree();
@@ -179,7 +183,7 @@ public final class ProxyNetwork implements FaultyNetwork {
         }
     }
 
-    /** The addresses of the nodes, what holds for each direction and has passed, and every connection. */
+    /** Lists the nodes' addresses, the state and traffic of each direction, and every open connection. */
     @Override
     public synchronized String describe() {
         StringBuilder text = new StringBuilder("proxy on " + block);

@@ -12,31 +12,35 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Who is who, and what holds between whom. Not thread safe: the thread of the proxy owns it. */
+/** Maps addresses to nodes and holds the {@link ProxyLink} of each direction. Confined to the proxy thread. */
 final class ProxyRoutingTable {
     /**
-     * A node's addresses.
+     * The addresses of one node.
      *
-     * @param name of the node
-     * @param advertised where others know it, and the proxy listens
-     * @param bound where it listens itself
+     * @param name the name of the node
+     * @param advertised the address that other nodes connect to, on which the proxy listens
+     * @param bound the address on which the node itself listens
      */
     record NodeAddresses(String name, InetSocketAddress advertised, InetSocketAddress bound) {}
 
     /**
-     * Where a connection leads.
+     * The path of one connection through the proxy.
      *
-     * @param forward the direction of what its opener sends
-     * @param reverse the direction of the answers
-     * @param target where the node listens that the opener wants
-     * @param source from where the proxy connects to it, so that the node sees who it is; null where the opener is no node
+     * @param forward the link from the client to the target node
+     * @param reverse the link from the target node to the client
+     * @param target the address on which the target node listens
+     * @param source the address from which the proxy connects, so that the target sees the client's address; null if
+     *     the client is not a node
      */
     record Route(
             ProxyLink forward,
             ProxyLink reverse,
             InetSocketAddress target,
             @Nullable InetAddress source) {
-        /** Whether what asks for a connection would not arrive; the answer without content passes a cut of its direction alone. */
+        /**
+         * Returns whether the client's SYN would be dropped. Only the forward link matters, because a SYN-ACK passes a
+         * one-way cut.
+         */
         boolean isCut() {
             return forward.faults().isCut();
         }
@@ -45,7 +49,7 @@ final class ProxyRoutingTable {
     private final long seed;
     private final Map<InetAddress, NodeAddresses> nodesByAddress = new HashMap<>();
     private final SortedMap<Direction, ProxyLink> links = new TreeMap<>();
-    /** Of those that are no nodes, by the node to which they connect; nothing is ever set for them. */
+    /** The links from and to clients that are not nodes, by name. They never have faults. */
     private final SortedMap<String, ProxyLink> externalLinks = new TreeMap<>();
 
     ProxyRoutingTable(long seed) {
@@ -64,7 +68,10 @@ final class ProxyRoutingTable {
         return links.computeIfAbsent(direction, key -> newLink(key.toString()));
     }
 
-    /** Of a connection from {@code from} to {@code to}; from a stranger, or from the node itself, it passes without faults. */
+    /**
+     * Returns the route of a new connection. Connections from an external client or from the node itself have no
+     * faults.
+     */
     Route route(InetAddress from, NodeAddresses to) {
         NodeAddresses client = nodesByAddress.get(from);
         if (client == null || client.equals(to)) {
@@ -82,7 +89,7 @@ final class ProxyRoutingTable {
         return ProxyLink.create(name, seed ^ Chance.hashOf(name));
     }
 
-    /** A line for each direction, for a person. */
+    /** Returns one human-readable line per direction. */
     String describe() {
         String nodeLines = links.values().stream().map(ProxyLink::describe).collect(Collectors.joining("\n"));
         String externalLines =

@@ -8,33 +8,35 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * One direction of one connection: what was read at one leg and is not yet written to the other, at most
- * {@link #CAPACITY_BYTES} bytes. While there is no room it does not read, so that the window of the sender fills, as it would if
- * nobody acknowledged. Not thread safe: the thread of the proxy owns it.
+ * Buffers one direction of a proxied connection: the bytes that were read from the source socket and not yet written to
+ * the sink.
+ *
+ * <p>It holds at most {@link #CAPACITY_BYTES} bytes. While it is full, the proxy stops reading, so the sender's TCP
+ * window fills as it would without acknowledgments. Confined to the proxy thread.
  */
 final class StreamBuffer {
-    /** The most bytes that wait, with what keeping them costs. */
+    /** The maximum number of buffered bytes, including the overhead of each chunk. */
     static final int CAPACITY_BYTES = 256 * 1024;
-    /** What a chunk costs beside its bytes; counted, so that many tiny ones are bounded, too. */
+    /** Charged for each chunk in addition to its bytes, so that the number of tiny chunks is bounded too. */
     private static final int CHUNK_OVERHEAD_BYTES = 64;
 
-    /** What ends a stream. */
+    /** How the source ended the stream. */
     enum EndKind {
-        /** The sender will send no more; the other direction goes on. */
+        /** The sender closed its output, and the other direction stays open. */
         CLOSED,
-        /** The sender is gone: the receiver sees a reset. */
+        /** The sender's connection broke, so the receiver must see a reset. */
         RESET
     }
 
-    /** What {@link #writeTo} came to. */
+    /** The result of {@link #writeTo}. */
     enum WriteResult {
-        /** Nothing more is to be written now. */
+        /** Everything that is currently due has been written. */
         WRITTEN,
-        /** The sink takes no more now. */
+        /** The sink's socket buffer is full. */
         BLOCKED,
-        /** All has been written, and the sender will send no more. */
+        /** Everything has been written, and the sender has closed its output. */
         CLOSED,
-        /** All has been written, and the sender is gone. */
+        /** Everything has been written, and the sender's connection broke. */
         RESET
     }
 
@@ -71,7 +73,10 @@ final class StreamBuffer {
         return link;
     }
 
-    /** Whether bytes of the source are of use: it may send more, and there is room. */
+    /**
+     * Returns whether the proxy should read from the source: the stream has not ended, and the bytes can be buffered or
+     * will be discarded.
+     */
     boolean canAcceptBytes() {
         return !hasSourceEnded && (isSinkClosed || freeBytes() > 0);
     }
@@ -81,22 +86,21 @@ final class StreamBuffer {
         return chunks.isEmpty() ? Math.max(freeBytes, link.faults().maxChunkBytes()) : freeBytes;
     }
 
-    /** Whether the sink takes no more now. */
+    /** Returns whether the last write stopped because the sink's socket buffer was full. */
     boolean isBlocked() {
         return isBlocked;
     }
 
-    /** Whether the end of the stream has been passed on, or has nobody to be passed on to. */
+    /** Returns whether the end of the stream has been forwarded, or was reached after the sink had closed. */
     boolean isFinished() {
         return isFinished;
     }
 
-    /** Whether the source has not ended. */
     boolean isSourceOpen() {
         return !hasSourceEnded;
     }
 
-    /** Reads what there is room for; {@code scratch} is used meanwhile. */
+    /** Reads as many bytes as fit, using {@code scratch} as a temporary buffer. */
     void readFrom(SocketChannel source, ByteBuffer scratch, long nowNanos) throws IOException {
         scratch.clear();
         if (!isSinkClosed) {
@@ -133,7 +137,10 @@ final class StreamBuffer {
         bufferedBytes += chunk.size + CHUNK_OVERHEAD_BYTES;
     }
 
-    /** The source has ended; a reset after a close counts, a second end of a kind does not. */
+    /**
+     * Queues the end of the stream behind the buffered bytes. A reset overrides an earlier close; any other repeated
+     * call has no effect.
+     */
     void endStream(EndKind kind, long nowNanos) {
         if (isSinkClosed) {
             hasSourceEnded = true;
@@ -153,7 +160,7 @@ final class StreamBuffer {
         }
     }
 
-    /** Nobody takes the bytes any more: those that wait, and all that follow, are thrown away. */
+    /** Discards the buffered bytes and all further input, because the sink has closed. */
     void onSinkClosed() {
         isSinkClosed = true;
         isBlocked = false;
@@ -162,7 +169,7 @@ final class StreamBuffer {
         isFinished = hasSourceEnded;
     }
 
-    /** Writes what may go on now. */
+    /** Writes the chunks that the link's faults allow at {@code nowNanos}. */
     WriteResult writeTo(SocketChannel sink, long nowNanos) throws IOException {
         while (!chunks.isEmpty() && isReadyToWrite(chunks.element(), nowNanos)) {
             Chunk chunk = chunks.element();
@@ -196,7 +203,10 @@ final class StreamBuffer {
         return chunk.transmittedNanos - nowNanos <= 0;
     }
 
-    /** How long from {@code nowNanos} until time alone lets something go on; {@link Long#MAX_VALUE} = never. */
+    /**
+     * Returns the time until the next chunk is due, or {@link Long#MAX_VALUE} if there is none or it waits for
+     * something other than time.
+     */
     long nanosUntilNextWrite(long nowNanos) {
         if (chunks.isEmpty() || isBlocked || link.faults().isCut()) {
             return Long.MAX_VALUE;

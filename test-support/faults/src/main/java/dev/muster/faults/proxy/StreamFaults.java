@@ -6,18 +6,19 @@ import dev.muster.faults.LinkFaults;
 import dev.muster.faults.LinkState;
 
 /**
- * Decides what happens to the bytes of all connections in one direction between two nodes: when each chunk may go on, and
- * whether a bit of it flips. It sees no byte, no socket and no clock. Not thread safe: the thread of the proxy owns it.
+ * Decides when each chunk of bytes in one direction may be forwarded, and whether it is corrupted. It has no access to
+ * the bytes, sockets or clock. Confined to the proxy thread.
  *
- * <p>A chunk that has arrived is due after its delay, never before an earlier one of its connection; once it is due it waits
- * for the line, which all connections share and which carries {@link Bandwidth#bytesPerSecond} and one chunk at a time.
+ * <p>A chunk is due after its delay, but never before an earlier chunk of the same connection. It then waits for the
+ * bandwidth that all connections of the direction share, which transmits one chunk at a time at
+ * {@link Bandwidth#bytesPerSecond}.
  */
 final class StreamFaults {
-    /** What a chunk holds at most where chance or the line counts chunks: the content of one packet on Ethernet. */
+    /** The maximum chunk size under corruption or a bandwidth limit: the TCP payload of one Ethernet packet. */
     static final int SEGMENT_BYTES = 1460;
-    /** What a chunk holds at most otherwise. */
+    /** The maximum chunk size in all other cases. */
     static final int MAX_CHUNK_BYTES = 64 * 1024;
-    /** A narrow line is not taken by one chunk for longer than one part in so many of a second. */
+    /** Under a bandwidth limit, chunks are sized so that each takes at most this fraction of a second. */
     private static final int CHUNKS_PER_SECOND = 20;
 
     private long randomState;
@@ -25,42 +26,41 @@ final class StreamFaults {
     private long busyUntilNanos;
     private int stateVersion;
 
-    /** Draws from {@code seed}. */
     StreamFaults(long seed) {
         this.randomState = Chance.mixed(seed);
     }
 
     /**
-     * What is decided about one chunk when it arrives.
+     * The decision about one chunk, made when it arrives.
      *
-     * @param dueNanos the instant before which it does not go on
-     * @param flippedBit which of its bits flips, counted from the first of the first byte; -1 = none
+     * @param dueNanos the earliest time at which the chunk may be forwarded
+     * @param flippedBit the index of the bit to flip, counted from the start of the chunk, or -1 for none
      */
     record ChunkDecision(long dueNanos, int flippedBit) {}
 
-    /** Replaces what holds. Chunks that have arrived keep their delay and their bits, but not their turn on the line. */
+    /** Replaces the state. Buffered chunks keep their delay and corruption, but must reserve bandwidth again. */
     void setState(LinkState newState, long nowNanos) {
         state = newState;
         busyUntilNanos = nowNanos;
         stateVersion++;
     }
 
-    /** What holds. */
     LinkState state() {
         return state;
     }
 
-    /** How often {@link #setState} was called: a turn on the line from an earlier count is void. */
+    /**
+     * Returns the number of {@link #setState} calls so far. A bandwidth reservation from an earlier version is invalid.
+     */
     int stateVersion() {
         return stateVersion;
     }
 
-    /** Whether nothing goes on. */
     boolean isCut() {
         return state.isCut();
     }
 
-    /** How many bytes the next chunk may hold, at least 1. */
+    /** Returns the maximum size of the next chunk, which is at least 1. */
     int maxChunkBytes() {
         LinkFaults faults = state.faults();
         if (faults.bandwidth().isLimited()) {
@@ -70,16 +70,20 @@ final class StreamFaults {
         return faults.corruption() > 0 ? SEGMENT_BYTES : MAX_CHUNK_BYTES;
     }
 
-    /** How many bytes of one connection may wait, of {@code capacity}; at least one chunk. */
+    /**
+     * Returns how many bytes one connection may buffer: the smaller of {@code capacity} and the link's queue size, but
+     * at least one chunk.
+     */
     int maxBufferedBytes(int capacity) {
         long queueBytes = state.faults().bandwidth().queueBytes();
         return (int) Math.max(maxChunkBytes(), Math.min(capacity, queueBytes));
     }
 
     /**
-     * A chunk of so many bytes has arrived; 0 = the end of the stream.
+     * Samples the delay and corruption of a new chunk.
      *
-     * @param previousDueNanos when the one before it in its connection is due; for the first, any instant that is past
+     * @param previousDueNanos the due time of the connection's previous chunk, or any past time for its first chunk
+     * @param bytes the size of the chunk, or 0 for the end of the stream
      */
     ChunkDecision onChunkArrived(long nowNanos, long previousDueNanos, int bytes) {
         randomState += Chance.STEP;
@@ -95,8 +99,8 @@ final class StreamFaults {
     }
 
     /**
-     * Takes the line for a chunk that is due, and returns the instant at which its last byte has passed. Call it in the
-     * order in which chunks are to go, while nothing is cut.
+     * Reserves bandwidth for a due chunk and returns the time at which its last byte is transmitted. Call it in
+     * forwarding order, and only while the direction is open.
      */
     long reserveBandwidth(long dueNanos, int bytes) {
         Bandwidth bandwidth = state.faults().bandwidth();

@@ -1,6 +1,7 @@
 /**
- * A network of nodes on loopback addresses whose TCP connections pass a proxy in this JVM, which delays, narrows, holds,
- * corrupts and resets them; after Toxiproxy (Shopify, 2014), but told by direction between two nodes. Needs no privilege.
+ * A faulty network whose TCP connections pass through a proxy in this JVM, which can delay, throttle, block, corrupt
+ * and reset them. It is modeled on Toxiproxy (Shopify, 2014), but faults apply to a direction between two nodes. It
+ * requires no privileges.
  */
 @NullMarked
 package dev.muster.faults.proxy;

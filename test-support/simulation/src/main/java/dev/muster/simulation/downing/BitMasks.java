@@ -2,9 +2,9 @@ package dev.muster.simulation.downing;
 
 import java.util.function.IntConsumer;
 
-/** Small sets of numbers from 0 to 63, as the bits of a long. */
+/** Operations on sets of the numbers 0 to 63, stored as the bits of a {@code long}. */
 public final class BitMasks {
-    /** The most numbers that fit. */
+    /** The maximum size of a set. */
     static final int CAPACITY = Long.SIZE;
 
     private BitMasks() {}
@@ -17,7 +17,7 @@ public final class BitMasks {
         return (set >>> number & 1) != 0;
     }
 
-    /** Calls {@code action} with each, the least first. */
+    /** Calls {@code action} for each number in the set, in ascending order. */
     public static void forEach(long set, IntConsumer action) {
         for (long remaining = set; remaining != 0; remaining &= remaining - 1) {
             action.accept(Long.numberOfTrailingZeros(remaining));

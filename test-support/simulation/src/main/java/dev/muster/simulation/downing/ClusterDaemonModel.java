@@ -5,11 +5,14 @@ import dev.muster.membership.downing.Voter;
 import dev.muster.simulation.StateDigest;
 
 /**
- * One run's part in Pekko Cluster, as in its {@code ClusterCoreDaemon} and {@code MembershipState}: one data center, no version
- * checks, and full gossip where Pekko saves bytes by comparing digests first. Who gossips with whom and when is up to the caller.
+ * A model of one node's membership logic in Pekko Cluster, based on Pekko's {@code ClusterCoreDaemon} and
+ * {@code MembershipState}. It has one data center and no version checks, and it always sends the full gossip where
+ * Pekko first compares digests. The caller decides when and with whom a node gossips.
+ *
+ * <p>Nodes are identified by their index in {@link NodeTable}, and a {@code long} is a bit mask of nodes.
  */
 public final class ClusterDaemonModel {
-    /** How many of its own ticks a run that is down waits for others to hear of it. */
+    /** The number of ticks that a downed node waits for the others to see its status before it terminates. */
     private static final int MAX_TICKS_WHILE_DOWN = 4;
 
     private final NodeTable nodeTable;
@@ -22,7 +25,10 @@ public final class ClusterDaemonModel {
     private boolean isExiting;
     private boolean isTerminated;
 
-    /** A run that is no member yet; who joins is weakly up after so many ticks of a leader that can do no more. */
+    /**
+     * Creates a node that is not yet a member. If it leads for {@code weaklyUpTicks} ticks without convergence, it
+     * moves joining members to weakly up.
+     */
     public ClusterDaemonModel(NodeTable nodeTable, int self, int weaklyUpTicks) {
         this.nodeTable = nodeTable;
         this.self = self;
@@ -41,7 +47,7 @@ public final class ClusterDaemonModel {
         return copy;
     }
 
-    /** Adds what it remembers beside the gossip. */
+    /** Adds the state to the digest, except for the gossip. */
     public void addToDigest(StateDigest digest) {
         digest.add(exitingConfirmed);
         digest.add(Math.min(ticksWithoutConvergence, weaklyUpTicks));
@@ -52,12 +58,12 @@ public final class ClusterDaemonModel {
         return gossip;
     }
 
-    /** Whether it has seen that it exits, and hands over what it has. */
+    /** Returns whether this node has seen its own status change to exiting, and is therefore handing off its shards. */
     public boolean isExiting() {
         return isExiting;
     }
 
-    /** Whether it has stopped, as it was downed or has left. */
+    /** Returns whether this node has stopped because it was downed or has left. */
     public boolean isTerminated() {
         return isTerminated;
     }
@@ -68,13 +74,15 @@ public final class ClusterDaemonModel {
 
     // ---- joining and leaving
 
-    /** Forms a cluster. */
     public void formCluster() {
         addJoiningMember(self);
         runLeaderActions();
     }
 
-    /** Somebody asks to join; returns whether it is welcome. A new run ends the old one at its address first. */
+    /**
+     * Handles a join request and returns whether to reply with a welcome. If an earlier node at the same address is
+     * still a member, that node is downed first and the joiner has to retry.
+     */
     public boolean handleJoinRequest(int joiner) {
         if (isTerminated || !isMember() || isDownOrExiting(self)) {
             return false;
@@ -115,7 +123,10 @@ public final class ClusterDaemonModel {
         }
     }
 
-    /** All that it had is handed over: returns who might be the leader and is to be told so. */
+    /**
+     * Terminates this node after its hand-off has finished. Returns the two most likely leaders, which must be sent the
+     * exit confirmation.
+     */
     public long completeExit() {
         gossip = gossip.withSeenBy(BitMasks.of(self));
         isTerminated = true;
@@ -136,12 +147,14 @@ public final class ClusterDaemonModel {
 
     // ---- gossip
 
-    /** Whom it may send gossip to: not those whom it does not reach itself. */
+    /** Returns the members that this node may gossip to, which excludes those that it has marked unreachable. */
     public long gossipTargets() {
         return gossip.members() & ~BitMasks.of(self) & ~gossip.unreachableFrom(self);
     }
 
-    /** Takes what {@code from} knows; returns whether that one is to be told what it does not know yet. */
+    /**
+     * Merges the received gossip, and returns whether this node should reply with its own because the sender is behind.
+     */
     public boolean receiveGossip(int from, GossipModel remote) {
         if (isTerminated || !BitMasks.contains(gossipTargets(), from) || !remote.isMember(self)) {
             return false;
@@ -173,7 +186,10 @@ public final class ClusterDaemonModel {
         return terminated;
     }
 
-    /** What the failure detector says now. Who is known to have ended is not reached again. */
+    /**
+     * Replaces the set of members that this node observes as unreachable. A node marked as terminated never becomes
+     * reachable again.
+     */
     public void updateReachability(long unavailable) {
         long terminated = terminatedNodes();
         long next = unavailable & gossip.members() & ~BitMasks.of(self) & ~terminated;
@@ -182,9 +198,9 @@ public final class ClusterDaemonModel {
         }
     }
 
-    // ---- the leader
+    // ---- leader actions
 
-    /** What each run does from time to time: the leader moves members on if everybody has seen the same. */
+    /** Runs periodically on every node. On convergence, the leader advances members to their next status. */
     public void runLeaderActions() {
         if (BitMasks.contains(leaderOf(gossip.members()), self)) {
             if (isConverged()) {
@@ -232,7 +248,7 @@ public final class ClusterDaemonModel {
         return 0;
     }
 
-    /** Whoever of them has the lowest address. */
+    /** Returns a bit mask that contains only the node with the lowest address. */
     private long lowestAddress(long nodes) {
         int first = Long.numberOfTrailingZeros(nodes);
         for (long remaining = nodes; remaining != 0; remaining &= remaining - 1) {
@@ -242,7 +258,9 @@ public final class ClusterDaemonModel {
         return BitMasks.of(first);
     }
 
-    /** Whether all who count have seen this, and nobody is missing who is not on the way out. */
+    /**
+     * Returns whether all members that count have seen this gossip, and every unreachable member is down or exiting.
+     */
     boolean isConverged() {
         long settled = gossip.membersIn(Phase.UP, Phase.LEAVING);
         long needed = settled != 0 ? settled : gossip.membersIn(Phase.JOINING, Phase.WEAKLY_UP);

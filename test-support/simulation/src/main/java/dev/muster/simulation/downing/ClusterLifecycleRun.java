@@ -21,8 +21,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster from its first node on: formation, downing, a supervisor that starts again who has ended, and the store, in one world. There are
- * one to nine nodes, of which some are contact points. Whatever happens no two clusters may act; afterwards there is one, and all are in it.
+ * Simulates a cluster from the start of its first node, including formation, downing, the store, and a supervisor that
+ * restarts terminated nodes. There are one to nine nodes, some of which are contact points. Two clusters that share a
+ * store must never act at the same time, and after the faults all nodes must be in one cluster.
  */
 public final class ClusterLifecycleRun {
     private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
@@ -36,14 +37,14 @@ public final class ClusterLifecycleRun {
     private static final Duration LEASE = Duration.ofSeconds(2);
     private static final Duration GUARD = Duration.ofMillis(200);
 
-    /** Whether the nodes share a store that keeps a record of their cluster. */
+    /** Selects whether the nodes share a store that keeps a cluster record. */
     public enum StoreMode {
-        /** They do, however slow it is and whoever reaches it. */
+        /** The nodes share a store, which can be slow or unreachable for some of them. */
         SHARED,
-        /** They do not; then two clusters may act until they meet. */
+        /** There is no store, so two clusters may act until they discover each other. */
         NONE;
 
-        /** What formation is told of it. */
+        /** Returns the maximum lease duration to pass to the formation protocol, or null if there is no store. */
         public @Nullable Duration longestLease() {
             return this == SHARED ? LEASE.plus(GUARD) : null;
         }
@@ -80,7 +81,7 @@ public final class ClusterLifecycleRun {
                 CHAOS_NANOS);
         NodeTable nodeTable = new NodeTable(nodes, 1);
         int initialNodes = Math.max(1, nodes - lateNodes);
-        // Without a store a lone contact point forms a cluster of its own whenever it starts.
+        // Without a store, a single contact point would form a new cluster every time it starts.
         int contactPointCount = hasStore || initialNodes == 1
                 ? random.nextInt(1, initialNodes + 1)
                 : random.nextInt(2, initialNodes + 1);
@@ -90,7 +91,7 @@ public final class ClusterLifecycleRun {
             int address = nodes - 1 - random.nextInt(lateNodes);
             long startNanos = random.nextLong(CHAOS_NANOS);
             world.network.scheduleAt(startNanos, () -> world.startIfFree(address));
-            // All are started again at the end of the faults.
+            // Crash the node before the faults end, because all nodes are started again at that point.
             long endNanos = Math.min(CHAOS_NANOS - 1, startNanos + random.nextLong(2 * SECOND));
             world.network.scheduleAt(endNanos, () -> world.findNodeAt(address).ifPresent(world::crash));
         }
@@ -117,7 +118,7 @@ public final class ClusterLifecycleRun {
         return new FaultPlan(faults);
     }
 
-    /** What was broken, if anything was. */
+    /** Runs one seed and returns the violation, if there was one. */
     public static Optional<String> run(long seed, StoreMode storeMode) {
         return run(
                 seed,
@@ -127,7 +128,10 @@ public final class ClusterLifecycleRun {
                 EnumSet.noneOf(DowningRule.class));
     }
 
-    /** The same with cores of formation that {@code protocolFactory} makes, and without some rules of downing. */
+    /**
+     * Runs one seed with a custom formation protocol and with some downing rules disabled, and returns the violation,
+     * if there was one.
+     */
     public static Optional<String> run(
             long seed,
             StoreMode storeMode,

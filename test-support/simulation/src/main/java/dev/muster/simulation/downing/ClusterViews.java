@@ -14,7 +14,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** What a node's downing gets to see of the gossip. */
+/** Converts the gossip model into the cluster view that the downing state machine takes as input. */
 public final class ClusterViews {
     private ClusterViews() {}
 

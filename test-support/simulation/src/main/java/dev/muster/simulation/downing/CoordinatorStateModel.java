@@ -3,8 +3,9 @@ package dev.muster.simulation.downing;
 import java.util.Arrays;
 
 /**
- * Which run has which shard, as Pekko's coordinators remember it. They share one memory here, as if its writes always reached a
- * majority; whether a shard may be given away follows from what the coordinator's own node sees.
+ * A model of the shard allocation that Pekko's coordinators store. All coordinators share this one instance, as if
+ * every write reached a majority. Each coordinator still uses its own node's gossip to decide whether a shard may be
+ * reassigned.
  */
 final class CoordinatorStateModel {
     static final int UNASSIGNED = -1;
@@ -29,7 +30,10 @@ final class CoordinatorStateModel {
         return homes[shard];
     }
 
-    /** Grows with each home that a shard gets, so that what is said of an earlier one is known. */
+    /**
+     * Returns a number that increases with every assignment of the shard, so that messages about an earlier assignment
+     * can be recognized as stale.
+     */
     long epoch(int shard) {
         return epochs[shard];
     }
@@ -40,7 +44,7 @@ final class CoordinatorStateModel {
         assignmentCount++;
     }
 
-    /** A run has a shard's entities from now on, or no more. */
+    /** Records the shards that a node actually hosts from now on. */
     void setHostedShards(int nodeIndex, long hostedShards) {
         for (int shard = 0; shard < hosts.length; shard++) {
             hosts[shard] = BitMasks.contains(hostedShards, shard)
@@ -50,8 +54,8 @@ final class CoordinatorStateModel {
     }
 
     /**
-     * Whoever of {@code members} has the shard is its home in their memory, whatever others have done meanwhile that are no members
-     * for them.
+     * If the shard's home is not among {@code members} but one of them hosts the shard, makes that member the home
+     * again. This undoes assignments by coordinators of another cluster, which these members would never have seen.
      */
     void recoverHomeFromHosts(int shard, long members) {
         long hostingMembers = hosts[shard] & members;
@@ -60,7 +64,7 @@ final class CoordinatorStateModel {
         }
     }
 
-    /** How many shards were given to somebody. */
+    /** Returns how many times a shard has been assigned. */
     int assignmentCount() {
         return assignmentCount;
     }

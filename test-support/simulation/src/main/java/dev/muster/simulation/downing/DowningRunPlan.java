@@ -16,19 +16,20 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * What one run has and what happens to it; all of it follows from the seed.
+ * The cluster configuration and the faults of one downing simulation, all derived from the seed.
  *
- * @param addressCount where nodes run
- * @param lateStarters how many of them start only later
- * @param settings of every node
- * @param maxClockDrift by how much a clock may be too fast or too slow, as a share
- * @param detectorTimeoutNanos how long a silent node is taken for well
- * @param maxExitNanos how long a node that leaves may take to hand over
- * @param leaveTimesNanos when somebody wishes to leave
- * @param crashTakesHostDown whether nobody answers for a process that has crashed, as its host is gone, too
- * @param portStatusAcrossCuts what a connection meets where the network is cut
- * @param faults of network and nodes
- * @param chaosNanos when they have ended
+ * @param addressCount the number of addresses at which nodes run
+ * @param lateStarters how many of the nodes start later instead of at time 0
+ * @param settings the downing settings of every node
+ * @param maxClockDrift the fraction by which a node's clock may run fast or slow
+ * @param detectorTimeoutNanos how long a silent node still counts as reachable
+ * @param maxExitNanos how long a leaving node may take to hand off its shards
+ * @param leaveTimesNanos the times at which a random node leaves gracefully
+ * @param crashTakesHostDown whether a crash also takes the host down, so that connections time out instead of being
+ *     closed or refused
+ * @param portStatusAcrossCuts the result of probing a port across a cut link
+ * @param faults the network and node faults
+ * @param chaosNanos the time by which all faults have ended
  */
 record DowningRunPlan(
         int addressCount,
@@ -79,7 +80,7 @@ record DowningRunPlan(
         };
     }
 
-    /** The same with other faults. */
+    /** Returns a copy with different faults, and extends the fault period if necessary. */
     DowningRunPlan withFaults(FaultPlan newFaults) {
         return new DowningRunPlan(
                 addressCount,
@@ -95,19 +96,25 @@ record DowningRunPlan(
                 Math.max(chaosNanos, newFaults.endNanos()));
     }
 
-    /** How often a node does what it does from time to time: several times in each sixth of a lease. */
+    /**
+     * Returns the interval of a node's periodic tasks, which is shorter than the renewal interval of a sixth of a
+     * lease.
+     */
     long tickNanos() {
         return settings.lease().toNanos() / 15;
     }
 
-    /** How long a leader that can do no more waits before it makes those who join weakly up. */
+    /** Returns how many ticks a leader waits for convergence before it moves joining members to weakly up. */
     int weaklyUpTicks() {
         return 15;
     }
 
     /**
-     * Within this everybody who is left must be at one: whoever is missed twice, gives up and starts again. Who joined somebody that the
-     * others have removed hears of all and is known to none, so it waits for the length of ten leases.
+     * Returns the time within which the cluster must recover after the faults. It allows for three downing decisions
+     * and for a node that downs itself and restarts.
+     *
+     * <p>A node that joined through an already removed member receives messages from the others, but is unknown to all
+     * of them. It downs itself only after ten lease periods.
      */
     long maxRecoveryNanos() {
         long decisionNanos = detectorTimeoutNanos

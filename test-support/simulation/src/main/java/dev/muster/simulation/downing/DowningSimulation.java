@@ -8,9 +8,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Random runs of downing, leases and ownership, for the command line and for tests. */
+/**
+ * Runs randomized simulations of downing, leases and shard ownership. This is the entry point for the command line and
+ * for tests.
+ */
 public final class DowningSimulation {
-    /** The rare things that are counted. */
+    /** The names of the rare events that a run counts. */
     public static final List<String> COVERAGE_EVENTS = List.of(DowningWorld.COVERAGE_EVENTS);
 
     private static final int FAULT_SECONDS = 20;
@@ -18,20 +21,20 @@ public final class DowningSimulation {
     private DowningSimulation() {}
 
     /**
-     * What came of a seed.
+     * The result of one run.
      *
-     * @param seed replays it
-     * @param coverage which rare things happened
-     * @param violation what was broken and under which faults; empty when nothing was
+     * @param seed the seed that replays the run
+     * @param coverage the counts of rare events
+     * @param violation the violation followed by the fault plan, or empty if the run passed
      */
     public record RunResult(long seed, CoverageCounters coverage, Optional<String> violation) {}
 
-    /** A cluster of two to nine nodes under the faults that {@code seed} draws, and its recovery. */
+    /** Runs a cluster of two to nine nodes through the random faults of {@code seed}, and checks that it recovers. */
     public static RunResult run(long seed) {
         return run(seed, EnumSet.noneOf(DowningRule.class));
     }
 
-    /** The same with some rules switched off. */
+    /** Runs one seed with the given downing rules disabled. */
     static RunResult run(long seed, Set<DowningRule> disabledRules) {
         RandomDowningRun.Result result = RandomDowningRun.run(seed, 0, FAULT_SECONDS, Optional.empty(), disabledRules);
         return new RunResult(
@@ -42,22 +45,25 @@ public final class DowningSimulation {
     }
 
     /**
-     * What came of a cluster with one sick node.
+     * The result of a run with one sick node, which stalls repeatedly and loses messages.
      *
-     * @param seed replays it
-     * @param healthyRemoved how many of the others were removed, which nobody should be
-     * @param isSickNodeRemoved whether the sick one was removed, and not as well as before
-     * @param violation what was broken; empty when nothing was
+     * @param seed the seed that replays the run
+     * @param healthyRemoved the number of other nodes that were removed, which must be 0
+     * @param isSickNodeRemoved whether the sick node was removed instead of recovering
+     * @param violation the violation, or empty if the run passed
      */
     public record SickNodeResult(
             long seed, int healthyRemoved, boolean isSickNodeRemoved, Optional<String> violation) {}
 
-    /** A cluster of {@code nodes}, one of which is sick for so long. Its failure detection is the real one. */
+    /**
+     * Runs a cluster with the production failure detector, in which one node stalls and loses messages for the given
+     * duration.
+     */
     public static SickNodeResult runWithSickNode(long seed, int nodes, Duration sickDuration) {
         return SickNodeRun.run(seed, nodes, sickDuration);
     }
 
-    /** Nothing has happened yet. */
+    /** Returns counters for this simulation's rare events, all set to 0. */
     public static CoverageCounters newCoverageCounters() {
         return CoverageCounters.of(DowningWorld.COVERAGE_EVENTS);
     }

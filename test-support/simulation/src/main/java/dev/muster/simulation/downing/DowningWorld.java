@@ -21,7 +21,10 @@ import java.util.TreeSet;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** One cluster on a virtual network: who runs where, and what must hold at every instant. */
+/**
+ * A simulated cluster on a virtual network. It starts, crashes and restarts the nodes, runs the fault plan, and checks
+ * the safety invariants of downing throughout the run.
+ */
 public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks {
     static final long MILLISECOND = 1_000_000;
     static final String[] COVERAGE_EVENTS = {"downed", "crash-known", "lost", "unfenced", "refused-to-act", "left"};
@@ -44,7 +47,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     private final @Nullable SimulatedDowningNode[] nodes;
     private final int[] startCounts;
 
-    /** With a cheap stand-in for failure detection. */
+    /** Creates a formed cluster that uses the cheap {@link TimeoutDetector} for failure detection. */
     DowningWorld(long seed, DowningRunPlan plan, Set<DowningRule> disabledRules) {
         this(
                 seed,
@@ -54,7 +57,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
                         world.nodeTable, node.nodeIndex, plan.detectorTimeoutNanos(), node::localClockNanos));
     }
 
-    /** With formation, too: nobody is of a cluster at first. */
+    /** Creates a world that also simulates formation, so no node belongs to a cluster at first. */
     DowningWorld(long seed, DowningRunPlan plan, Set<DowningRule> disabledRules, FormationSetup formationSetup) {
         this(
                 seed,
@@ -93,7 +96,10 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         initializeCluster();
     }
 
-    /** All who are there from the beginning are members, up, and know it. */
+    /**
+     * Starts the initial nodes and schedules late starts, leaves and lost connections. Unless formation is simulated,
+     * the initial nodes begin as a converged cluster.
+     */
     private void initializeCluster() {
         List<SimulatedDowningNode> initialNodes = new ArrayList<>();
         for (int address = 0; address < plan.addressCount() - plan.lateStarters(); address++) {
@@ -122,7 +128,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         }
     }
 
-    // ---- who runs
+    // ---- node lifecycle
 
     private SimulatedDowningNode start(int address) {
         SimulatedDowningNode node =
@@ -138,21 +144,21 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         }
     }
 
-    /** Whoever does not run is started. */
+    /** Starts a node at every address that has none. */
     void startAll() {
         for (int address = 0; address < nodeTable.addressCount; address++) {
             startIfFree(address);
         }
     }
 
-    /** Its process ends by itself; whoever keeps it running starts it again. */
+    /** Handles a node that shuts itself down. A simulated supervisor restarts it after a delay. */
     void terminateAndRestart(SimulatedDowningNode node) {
         crash(node);
         network.scheduleAt(
                 network.nowNanos() + RESTART_DELAY_NANOS, () -> startIfFree(nodeTable.addressOf(node.nodeIndex)));
     }
 
-    /** Its process ends, and nobody starts it again. */
+    /** Terminates a node without restarting it. */
     void crash(SimulatedDowningNode node) {
         onProcessTerminated(nodeTable.addressOf(node.nodeIndex));
         network.crash(node.name);
@@ -169,14 +175,14 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         }
     }
 
-    /** Its operating system tells the other end, if that is reached. */
+    /** Notifies the observer that its connection to the peer was closed, unless the link is cut. */
     private void closeConnection(SimulatedDowningNode observer, SimulatedDowningNode peer) {
         if (!network.isCut(peer.name, observer.name)) {
             network.scheduleTimer(observer.name, MILLISECOND, () -> observer.onConnectionClosed(peer.nodeIndex));
         }
     }
 
-    /** Something between two nodes ends a connection that both are still there for. */
+    /** Closes a connection between two running nodes, as a proxy or firewall might. */
     private void closeRandomConnection(SplittableRandom losses) {
         List<SimulatedDowningNode> running = runningNodes();
         if (!running.isEmpty()) {
@@ -185,7 +191,6 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         }
     }
 
-    /** All that run now. */
     List<SimulatedDowningNode> runningNodes() {
         List<SimulatedDowningNode> running = new ArrayList<>();
         for (SimulatedDowningNode node : nodes) {
@@ -196,18 +201,24 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         return running;
     }
 
-    /** Who runs at {@code address} now. */
+    /** Returns the node that currently runs at the address, if any. */
     Optional<SimulatedDowningNode> findNodeAt(int address) {
         return Optional.ofNullable(nodes[address]);
     }
 
-    /** Whether there is no cluster left and it is up to {@code node} to form the next one, as formation would see to. */
+    /**
+     * Stands in for the formation protocol: if no cluster is left, the running node with the lowest address forms the
+     * next one.
+     */
     boolean shouldFormCluster(SimulatedDowningNode node) {
         List<SimulatedDowningNode> running = runningNodes();
         return running.get(0) == node && running.stream().noneMatch(each -> each.daemon.isMember());
     }
 
-    /** Whether most of its members have it for one, too. What else it writes down as a coordinator, others never read. */
+    /**
+     * Returns whether a majority of the node's members also see it as a member. Otherwise, the others would never read
+     * what it writes as a coordinator.
+     */
     boolean isRecognizedByMajority(SimulatedDowningNode node) {
         long members = node.daemon.gossip().members();
         long recognizingMembers = runningNodes().stream()
@@ -243,7 +254,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         return detectorFactory.apply(this, node);
     }
 
-    /** What becomes of an attempt to connect to where {@code nodeIndex} listens. */
+    /** Returns the result of an attempt to connect to the port of the given node. */
     PortStatus probePort(SimulatedDowningNode from, int nodeIndex) {
         int address = nodeTable.addressOf(nodeIndex);
         String hostName = NodeTable.hostName(address);
@@ -257,15 +268,18 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         return PortStatus.OPEN;
     }
 
-    // ---- its course
+    // ---- phases of a run
 
-    /** Runs until all faults have ended. */
+    /** Schedules the fault plan and runs until all faults have ended. */
     void runFaultPeriod() {
         FaultPlanExecutor.schedulePlan(plan.faults(), network, this);
         network.runUntil(plan.chaosNanos());
     }
 
-    /** Runs until all is well, which must be so within a bound; returns how long that took. */
+    /**
+     * Runs until the cluster has recovered, and returns the elapsed nanoseconds. Throws a
+     * {@link DowningViolationException} if that exceeds the plan's limit.
+     */
     long runUntilRecovered() {
         long startNanos = network.nowNanos();
         while (!isRecovered()) {
@@ -278,7 +292,10 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         return network.nowNanos() - startNanos;
     }
 
-    /** Whether all who run are up in the eyes of all, may act, and have every shard between them. */
+    /**
+     * Returns whether every running node holds a lease and sees exactly the running nodes as up, and every shard is
+     * served.
+     */
     private boolean isRecovered() {
         List<SimulatedDowningNode> running = runningNodes();
         long all = 0;
@@ -296,7 +313,10 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
                 && Long.bitCount(served) == shards.count();
     }
 
-    /** What {@code simulation} breaks, and when. */
+    /**
+     * Runs the simulation and returns its violation or unexpected exception with the virtual time, or empty if it
+     * passed.
+     */
     Optional<String> catchViolation(Runnable simulation) {
         try {
             simulation.run();
@@ -308,9 +328,11 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         }
     }
 
-    // ---- what must hold
+    // ---- invariants
 
-    /** The entities of a node act, as far as it lets them. */
+    /**
+     * Simulates the node's entities trying to handle a message, which they may do only while the node holds a lease.
+     */
     void onEntityActivity(SimulatedDowningNode node) {
         if (node.hostedShards() != 0 && !node.hasLease()) {
             coverage.increment("refused-to-act");
@@ -318,7 +340,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         checkSingleOwner(node);
     }
 
-    /** No entity may be able to act in two places. */
+    /** Checks that no other node with a lease hosts one of this node's shards or belongs to a separate cluster. */
     void checkSingleOwner(SimulatedDowningNode node) {
         long hosted = node.hostedShards();
         if (hosted == 0 || !node.hasLease() || (formationSetup != null && !formationSetup.hasStore())) {
@@ -346,7 +368,10 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         }
     }
 
-    /** Whoever sees the same names the same victims in the same order. */
+    /**
+     * Counts the decision and checks that its victims are sorted, so that all nodes with the same view down them in the
+     * same order.
+     */
     void checkDecision(SimulatedDowningNode decider, Decision decision) {
         coverage.increment(
                 switch (decision.ground()) {
@@ -367,7 +392,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         }
     }
 
-    /** Something that must never happen. */
+    /** Thrown when a simulation violates a safety or recovery guarantee of downing. */
     public static final class DowningViolationException extends RuntimeException {
         private static final long serialVersionUID = 1;
 

@@ -8,16 +8,17 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * What an exploration covers: every order of so many disturbances of these kinds, at any time.
+ * Defines the scope of an exploration, which tries every ordering and timing of a limited number of disturbances.
  *
- * @param nodes that are members at the beginning
- * @param joiners that may join
- * @param maxDisturbances how many there may be
- * @param kinds of them
- * @param linkMode which sets of open links the adversary chooses from
- * @param detectionRounds how long a silent node is taken for well
- * @param stableRounds how long the same nodes must have been doubted
- * @param disabledRules rules that are switched off
+ * @param nodes the number of initial members
+ * @param joiners the number of additional nodes that may join
+ * @param maxDisturbances the maximum number of disturbances in one schedule
+ * @param kinds the kinds of disturbances to try
+ * @param linkMode the network topologies to try
+ * @param detectionRounds the number of rounds for which a silent node still counts as reachable
+ * @param stableRounds the stable period in rounds, for which the set of unreachable nodes must not change before
+ *     downing
+ * @param disabledRules the disabled downing rules
  */
 public record ExplorationScenario(
         int nodes,
@@ -30,17 +31,17 @@ public record ExplorationScenario(
         Set<DowningRule> disabledRules) {
     public static final long ROUND_NANOS = 100_000_000;
 
-    /** Which sets of links may be open. */
+    /** Selects the network topologies that an exploration tries. */
     public enum LinkMode {
-        /** Each that has all links both ways or not at all. */
+        /** Every topology in which each link is either open or cut in both directions. */
         BOTH_WAYS,
-        /** Those, and each in which all but one direction of one link is open. */
+        /** The topologies of {@link #BOTH_WAYS}, plus every topology with exactly one direction of one link cut. */
         ONE_WAY,
-        /** The partitions into two parts. */
+        /** Every partition into two sides. */
         HALVES
     }
 
-    /** Members that doubt each other at once when they are silent, and no strangers. */
+    /** Creates a scenario without joiners, in which a silent member is marked unreachable immediately. */
     public static ExplorationScenario of(int nodes, int maxDisturbances, LinkMode linkMode, Disturbance.Kind... kinds) {
         Set<Disturbance.Kind> all = EnumSet.noneOf(Disturbance.Kind.class);
         all.addAll(Set.of(kinds));
@@ -57,13 +58,13 @@ public record ExplorationScenario(
                 Duration.ofHours(1));
     }
 
-    /** The same with so many who may join. */
+    /** Returns a copy in which the given number of additional nodes may join. */
     public ExplorationScenario withJoiners(int count) {
         return new ExplorationScenario(
                 nodes, count, maxDisturbances, kinds, linkMode, detectionRounds, stableRounds, disabledRules);
     }
 
-    /** The same with members that take so many rounds to doubt each other, and as many to be sure of it. */
+    /** Returns a copy in which failure detection and the stable period each take the given number of rounds. */
     public ExplorationScenario withDetectionDelay(int rounds) {
         return new ExplorationScenario(nodes, joiners, maxDisturbances, kinds, linkMode, rounds, rounds, disabledRules);
     }
@@ -74,24 +75,28 @@ public record ExplorationScenario(
     }
 
     /**
-     * Something that the adversary of an exploration does between two rounds.
+     * A fault or membership change that an exploration injects between two rounds.
      *
-     * @param kind what
-     * @param target which links are open, or which run it happens to
+     * @param kind the kind of disturbance
+     * @param target the bit mask of open links for {@code LINKS}, the link number for {@code DELAY}, and otherwise the
+     *     index of the affected node
      */
     public record Disturbance(Kind kind, int target) {
         public enum Kind {
-            /** These links are open from now on, and no others. */
+            /** Replaces the set of open links. */
             LINKS,
-            /** What is said on a link arrives late: when this happens to the link again; and twice. */
+            /**
+             * Holds back the messages on a link. A second such disturbance on the same link delivers them, each one
+             * twice.
+             */
             DELAY,
-            /** A process stands still, or goes on. */
+            /** Pauses or resumes a process. */
             PAUSE,
-            /** A process ends without a word. */
+            /** Terminates a process without notifying its peers. */
             CRASH,
-            /** A member wishes to leave. */
+            /** Makes a member leave gracefully. */
             LEAVE,
-            /** A run joins through the first member that takes it. */
+            /** Makes a node join through the first member that accepts it. */
             JOIN
         }
     }

@@ -16,7 +16,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** One run's way into a cluster: the real core of formation, and a stand-in for the group through which standings spread. */
+/**
+ * Runs the production formation protocol for one simulated node. Periodic broadcasts stand in for SWIM, which spreads
+ * the nodes' advertised states in production.
+ */
 final class FormationDriver implements FormationOutput.Handler {
     private static final FormationCodec CODEC = new FormationCodec("simulation");
     private static final long BASE_EPOCH_SECONDS = 1_700_000_000;
@@ -48,7 +51,10 @@ final class FormationDriver implements FormationOutput.Handler {
                         world.network.random("entry " + node.nodeIndex));
     }
 
-    /** What its actor is told from time to time, or at once. */
+    /**
+     * Feeds the protocol the inputs that its actor receives in production: contact points, peers, members and the lease
+     * status.
+     */
     void tick() {
         execute(protocol.onContactsDiscovered(node.localClockNanos(), formationSetup.contacts()));
         for (int address = 0; address < world.nodeTable.addressCount; address++) {
@@ -140,7 +146,7 @@ final class FormationDriver implements FormationOutput.Handler {
 
     @Override
     public void reportStatus(FormationOutput.ReportStatus output) {
-        // told to people only
+        // The status is only for operators, so the simulation ignores it.
     }
 
     @Override
@@ -162,7 +168,7 @@ final class FormationDriver implements FormationOutput.Handler {
         execute(protocol.onRecordFailure(node.localClockNanos(), "no reply from the store"));
     }
 
-    /** The cluster that it is of, confirmed or not; 0 if it is of none. */
+    /** Returns the id of this node's cluster, even if it is not yet confirmed, or 0 if the node has none. */
     long clusterId() {
         return protocol.advertisedState().clusterId();
     }

@@ -8,19 +8,23 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * How clusters come to be where formation is simulated, too.
+ * The configuration of cluster formation, for the simulations that include it.
  *
- * @param settings of every node
- * @param protocolFactory makes the cores
- * @param contacts where the first nodes run
- * @param hasStore whether a store keeps a record of the cluster; where none does, two clusters may act until they meet
+ * @param settings the formation settings of every node
+ * @param protocolFactory creates each node's formation protocol
+ * @param contacts the contact points, at which the first nodes run
+ * @param hasStore whether a store keeps a cluster record; without one, two clusters may act until they discover each
+ *     other
  */
 record FormationSetup(
         FormationSettings settings,
         FormationSimulation.ProtocolFactory protocolFactory,
         SortedSet<ContactPoint> contacts,
         boolean hasStore) {
-    /** With the first {@code contactPointCount} addresses as contact points, more than half of which must be there. */
+    /**
+     * Uses the first {@code contactPointCount} addresses as contact points. More than half of them must be running to
+     * form a cluster.
+     */
     static FormationSetup of(
             NodeTable nodeTable,
             int contactPointCount,

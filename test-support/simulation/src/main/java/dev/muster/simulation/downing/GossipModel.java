@@ -8,17 +8,19 @@ import java.util.List;
 import java.util.function.ToIntFunction;
 
 /**
- * What Pekko's members tell each other, as in its {@code GossipModel}, {@code Reachability} and {@code VectorClock}: who is a member and
- * in which phase, who does not reach whom, who has seen this, and which changes are in it. Runs go by their numbers in {@link
- * NodeTable}. Never changes once it is made; a change is a new one.
+ * A model of Pekko's Gossip, Reachability and VectorClock classes. It contains the members and their phases, each
+ * observer's unreachable nodes, the nodes that have seen this version, and the vector clock.
+ *
+ * <p>Nodes are identified by their index in {@link NodeTable}, and a {@code long} is a bit mask of nodes. Instances are
+ * immutable, so every change returns a new one.
  */
-@SuppressWarnings("EnumOrdinal") // an index that lasts no longer than the run
+@SuppressWarnings("EnumOrdinal") // the ordinal is only an in-memory array index
 public final class GossipModel {
     private static final Phase[] PHASES = Phase.values();
     private static final int DOWN = Phase.DOWN.ordinal();
     private static final int EXITING = Phase.EXITING.ordinal();
 
-    /** How two versions relate. */
+    /** The causal order of two versions. */
     enum VersionOrder {
         SAME,
         BEFORE,
@@ -35,7 +37,7 @@ public final class GossipModel {
     private long tombstones;
     private long seen;
 
-    /** Nobody is a member yet. */
+    /** Creates a gossip without members. */
     GossipModel(int nodeCount) {
         byPhase = new long[PHASES.length];
         upNumbers = new int[nodeCount];
@@ -57,7 +59,7 @@ public final class GossipModel {
         seen = from.seen;
     }
 
-    // ---- who is in it
+    // ---- queries
 
     public long membersIn(Phase phase) {
         return byPhase[phase.ordinal()];
@@ -79,7 +81,7 @@ public final class GossipModel {
         return BitMasks.contains(members(), nodeIndex);
     }
 
-    /** Whether it was a member and never will be again. */
+    /** Returns whether the node has a tombstone, which means that it was a member and can never rejoin. */
     boolean isRemoved(int nodeIndex) {
         return BitMasks.contains(tombstones, nodeIndex);
     }
@@ -101,7 +103,7 @@ public final class GossipModel {
         return seen;
     }
 
-    /** Whom {@code observer} does not reach, or knows to have ended. */
+    /** Returns the nodes that {@code observer} has marked unreachable or terminated. */
     long unreachableFrom(int observer) {
         return unreachable[observer] | terminated[observer];
     }
@@ -110,7 +112,7 @@ public final class GossipModel {
         return BitMasks.contains(terminated[observer], subject);
     }
 
-    /** Who is not reached by somebody of {@code observers}. */
+    /** Returns the nodes that at least one member in {@code observers} has marked unreachable or terminated. */
     public long unreachableFromAny(long observers) {
         long all = 0;
         for (long remaining = observers & members(); remaining != 0; remaining &= remaining - 1) {
@@ -121,7 +123,7 @@ public final class GossipModel {
 
     // ---- changes
 
-    /** The same with {@code nodeIndex} in another phase, a member or not. */
+    /** Returns a copy with the node in the given phase. The node is added if it is not yet a member. */
     GossipModel withPhase(int nodeIndex, Phase phase) {
         GossipModel next = new GossipModel(this);
         next.setPhase(nodeIndex, phase);
@@ -131,7 +133,7 @@ public final class GossipModel {
         return next;
     }
 
-    /** The same with {@code nodeIndex} up, the youngest or not. */
+    /** Returns a copy in which the node is up. A lower up number means an older member. */
     GossipModel withUp(int nodeIndex, int upNumber) {
         GossipModel next = withPhase(nodeIndex, Phase.UP);
         next.upNumbers[nodeIndex] = upNumber;
@@ -145,7 +147,7 @@ public final class GossipModel {
         byPhase[phase.ordinal()] |= BitMasks.of(nodeIndex);
     }
 
-    /** The same without {@code nodeIndex}, which never comes back. */
+    /** Returns a copy in which the node is permanently removed. */
     GossipModel withoutMember(int nodeIndex) {
         GossipModel next = new GossipModel(this);
         long others = ~BitMasks.of(nodeIndex);
@@ -159,7 +161,10 @@ public final class GossipModel {
         return next;
     }
 
-    /** Keeps what is said by and about these only. */
+    /**
+     * Discards the reachability records and up numbers of all nodes outside {@code allowed}, both as observers and as
+     * subjects.
+     */
     private void retainNodes(long allowed) {
         for (int nodeIndex = 0; nodeIndex < observerVersions.length; nodeIndex++) {
             boolean isAllowed = BitMasks.contains(allowed, nodeIndex);
@@ -170,7 +175,7 @@ public final class GossipModel {
         }
     }
 
-    /** The same with what {@code observer} finds now. */
+    /** Returns a copy with the observer's reachability records replaced. */
     GossipModel withReachability(int observer, long unreachableNow, long terminatedNow) {
         GossipModel next = new GossipModel(this);
         next.unreachable[observer] = unreachableNow;
@@ -179,7 +184,7 @@ public final class GossipModel {
         return next;
     }
 
-    /** A new version by {@code author}, which only those of {@code seenBy} have seen. */
+    /** Returns a copy with the author's vector clock entry incremented and the seen set replaced. */
     GossipModel withNewVersion(int author, long seenBy) {
         GossipModel next = new GossipModel(this);
         next.vectorClock[author]++;
@@ -198,7 +203,7 @@ public final class GossipModel {
 
     // ---- versions
 
-    /** How this version relates to {@code other}. */
+    /** Compares the vector clock of this gossip with that of {@code other}. */
     VersionOrder compare(GossipModel other) {
         boolean hasMore = false;
         boolean hasLess = false;
@@ -212,7 +217,10 @@ public final class GossipModel {
         return hasLess ? VersionOrder.BEFORE : VersionOrder.SAME;
     }
 
-    /** Two versions of which neither has all of the other: whoever is removed in one that had to be, is. */
+    /**
+     * Merges two concurrent versions. A member that is down or exiting in one version and absent from the other counts
+     * as removed.
+     */
     GossipModel merge(GossipModel other) {
         GossipModel merged = new GossipModel(this);
         merged.tombstones |= other.tombstones;
@@ -234,12 +242,18 @@ public final class GossipModel {
         return merged;
     }
 
-    /** Whether {@code nodeIndex} was removed there, as it is down or exits here and is no member there. */
+    /**
+     * Returns whether the other gossip has removed the node, which is the case if the node is down or exiting here and
+     * is not a member there.
+     */
     private boolean isPruned(GossipModel otherGossip, int nodeIndex) {
         return BitMasks.contains(byPhase[DOWN] | byPhase[EXITING], nodeIndex) && !otherGossip.isMember(nodeIndex);
     }
 
-    /** Of two phases the one further on; who is in one only stays, unless it was to be removed. */
+    /**
+     * Gives each member the later of its two phases. A member that appears in only one version is kept, unless it is
+     * down or exiting.
+     */
     private void mergeMembers(GossipModel first, GossipModel other) {
         long both = first.members() & other.members();
         long unassigned = ((first.members() | other.members()) & ~tombstones) | both;
@@ -259,7 +273,7 @@ public final class GossipModel {
         }
     }
 
-    /** Whether both say the same of the members, whoever has seen it. */
+    /** Returns whether both have the same members, reachability and seen set, regardless of their vector clocks. */
     public boolean hasSameView(GossipModel other) {
         return Arrays.equals(byPhase, other.byPhase)
                 && Arrays.equals(upNumbers, other.upNumbers)
@@ -268,7 +282,10 @@ public final class GossipModel {
                 && seen == other.seen;
     }
 
-    /** Digests these as far as they differ from each other: of versions and ages only the order counts. */
+    /**
+     * Adds the gossips to the digest together. For versions and up numbers, only the relative order is added, so that
+     * equivalent states have the same digest.
+     */
     public static void addToDigest(List<GossipModel> gossips, StateDigest digest) {
         for (GossipModel gossip : gossips) {
             for (long phaseMembers : gossip.byPhase) {

@@ -19,11 +19,11 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * For simulations: the members that one node watches as Pekko does, with a {@link SwimFailureDetector} for each from its first heartbeat
- * on. The settings are those of a local network.
+ * Simulates how Pekko monitors members on one node. Each member gets a {@link SwimFailureDetector} at its first
+ * heartbeat. The settings are those for a local network.
  */
 public final class HeartbeatMonitor {
-    /** How often Pekko's heartbeats are sent. */
+    /** The interval between Pekko's heartbeats. */
     public static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(500);
 
     private static final Duration LINK_FAILED_AFTER = Duration.ofSeconds(15);
@@ -34,29 +34,30 @@ public final class HeartbeatMonitor {
     private final SwimView view = new SwimView();
     private final SortedMap<NodeId, SwimFailureDetector> detectors = new TreeMap<>();
 
-    /** Watches nobody yet. */
+    /** Creates a monitor without any members. */
     public HeartbeatMonitor(LongSupplier clockNanos) {
         this.clockNanos = clockNanos;
     }
 
-    /** Follows what {@code swim} has found out. */
+    /** Updates the detectors' view with the current SWIM state of the node at the changed member's address. */
     public void onMemberChanged(Swim swim, SwimOutput.MemberChanged output) {
         view.updateMember(
                 output.after().node().contactPoint(),
                 swim.findNodeAt(output.after().node().contactPoint()).flatMap(swim::find));
     }
 
-    /** Follows a link. */
     public void onLinkChanged(NodeId peer, Link link) {
         view.updateLink(peer, link);
     }
 
-    /** Follows whether anybody is heard. */
     public void onIsolationChanged(Isolation isolation) {
         view.updateIsolation(isolation);
     }
 
-    /** {@code member} has answered a heartbeat, or should have by now for the first time. */
+    /**
+     * Records a heartbeat reply from {@code member}, or that its first reply is overdue. The first call starts
+     * monitoring the member.
+     */
     public void recordHeartbeat(NodeId member) {
         detectors.computeIfAbsent(member, this::createDetector).heartbeat();
     }
@@ -68,18 +69,18 @@ public final class HeartbeatMonitor {
         return detector;
     }
 
-    /** Whether there has been a heartbeat of {@code member}. */
+    /** Returns whether a heartbeat has been recorded for {@code member}. */
     public boolean isMonitored(NodeId member) {
         return detectors.containsKey(member);
     }
 
-    /** What Pekko is told of {@code member}; it is available as long as it is not watched. */
+    /** Returns the verdict that Pekko would get. A member that is not monitored counts as available. */
     public boolean isAvailable(NodeId member) {
         SwimFailureDetector detector = detectors.get(member);
         return detector == null || detector.isAvailable();
     }
 
-    /** Watches none but these any more. */
+    /** Stops monitoring all members except the given ones. */
     public void retainMembers(Collection<NodeId> members) {
         detectors.keySet().retainAll(members);
     }

@@ -2,7 +2,7 @@ package dev.muster.simulation.downing;
 
 import java.util.List;
 
-/** Brings a new cluster to where all are up and have seen it, without letting time pass. */
+/** Forms an initial cluster in which all nodes are up and the gossip has converged, without advancing virtual time. */
 final class InstantBootstrap {
     private static final int MAX_ROUNDS = 20;
 

@@ -5,13 +5,16 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeSet;
 
-/** Sets of open links between a few nodes, as bits: the link from a to b of n nodes is bit {@code a * n + b}. */
+/**
+ * Enumerates network topologies for a few nodes. A topology is a bit mask of open links: with n nodes, the link from a
+ * to b is bit {@code a * n + b}.
+ */
 public final class LinkSets {
     private static final Map<String, Collection<Integer>> CACHE = new HashMap<>();
 
     private LinkSets() {}
 
-    /** Those that the adversary chooses from; all links open is always among them. */
+    /** Returns the topologies that an exploration can switch to. They always include the fully connected one. */
     public static Collection<Integer> of(int nodeCount, ExplorationScenario.LinkMode linkMode) {
         return CACHE.computeIfAbsent(linkMode + " " + nodeCount, key -> switch (linkMode) {
             case BOTH_WAYS -> symmetricSets(nodeCount);

@@ -5,8 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * All runs that there may be, by number: those of the first life in the order of their addresses, then those of the second, and so
- * on. So the number says where a run lives.
+ * Assigns an index to every node that can exist in a simulation, so that a set of nodes fits into a bit mask. A restart
+ * creates a new node. The first nodes at all addresses come first, in address order, followed by the second nodes, and
+ * so on. The index therefore also determines the address.
  */
 public final class NodeTable {
     private static final int PORT = 7_355;
@@ -27,7 +28,7 @@ public final class NodeTable {
         }
     }
 
-    /** The names sort as the addresses do. */
+    /** Returns the host name of an address. The names sort in the same order as the address numbers. */
     static String hostName(int address) {
         return address < 10 ? "n" + address : "o" + address;
     }
@@ -44,7 +45,7 @@ public final class NodeTable {
         return nodeIndex % addressCount;
     }
 
-    /** All runs at the address of {@code nodeIndex}, itself included. */
+    /** Returns the bit mask of all nodes that share the address of the given node, including that node. */
     long nodesAtSameAddress(int nodeIndex) {
         long sameAddress = 0;
         for (int other = nodeIndex % addressCount; other < nodeCount; other += addressCount) {

@@ -7,21 +7,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * One random run: a cluster under arbitrary faults, in which nobody may act in two places; then, when these have ended, everybody has
- * to be at one and serve every shard within a bound.
+ * One downing simulation with random faults. Two nodes must never act for the same shard. After the faults end, all
+ * nodes must agree on the membership and serve every shard within a time limit.
  */
 final class RandomDowningRun {
     /**
-     * What came of a run.
+     * The result of a run.
      *
-     * @param seed replays it, with the next three
-     * @param nodes how many addresses there were
-     * @param seconds how long faults could happen, in virtual time
-     * @param faults which did
-     * @param events messages handled and timers fired
-     * @param recoveryNanos from the end of the faults until all was well
-     * @param coverage which rare things happened
-     * @param violation what was broken, and when
+     * @param seed replays the run, together with {@code nodes}, {@code seconds} and {@code faults}
+     * @param nodes the number of addresses
+     * @param seconds the length of the fault period in virtual time
+     * @param faults the injected faults
+     * @param events the number of messages and timers handled
+     * @param recoveryNanos the time from the end of the faults until the cluster had recovered
+     * @param coverage the counts of rare events
+     * @param violation the violation and its time, or empty if the run passed
      */
     record Result(
             long seed,
@@ -48,10 +48,10 @@ final class RandomDowningRun {
     }
 
     /**
-     * Runs to the end or to the first violation.
+     * Runs until the cluster has recovered or an invariant is violated.
      *
-     * @param nodes at least 2, or 0 to draw it
-     * @param faults empty to draw them
+     * @param nodes at least 2, or 0 for a random number
+     * @param faults the faults to inject, or empty for random faults
      */
     static Result run(long seed, int nodes, int seconds, Optional<FaultPlan> faults, Set<DowningRule> disabledRules) {
         return new RandomDowningRun(seed, nodes, seconds, faults, disabledRules).execute();

@@ -6,8 +6,9 @@ import java.util.Arrays;
 import java.util.function.ObjIntConsumer;
 
 /**
- * One run's part in sharding: it hosts what it is told to, and while it is the oldest member it tells others. A shard goes to
- * somebody else only once its host has stopped it, or was removed and nobody says that it may still act.
+ * A model of one node's part in Cluster Sharding. It hosts the shards assigned to it, and acts as the coordinator while
+ * it is the oldest member. A shard is reassigned only after its host has stopped it, or after the host was removed and
+ * can no longer hold a lease.
  */
 final class ShardRegionModel {
     private final CoordinatorStateModel shards;
@@ -16,7 +17,7 @@ final class ShardRegionModel {
     private final long[] seenEpochs;
     private long hostedShards;
 
-    /** Sends with {@code sender}. */
+    /** Creates a region. {@code sender} sends a message to the node with the given index. */
     ShardRegionModel(CoordinatorStateModel shards, int self, ObjIntConsumer<PekkoMessage> sender) {
         this.shards = shards;
         this.self = self;
@@ -25,7 +26,7 @@ final class ShardRegionModel {
         Arrays.fill(seenEpochs, -1);
     }
 
-    /** The shards whose entities live here. */
+    /** Returns the bit mask of the shards that this node hosts. */
     long hostedShards() {
         return hostedShards;
     }
@@ -49,14 +50,14 @@ final class ShardRegionModel {
         }
     }
 
-    /** Its process has ended. */
+    /** Releases all shards because the process has terminated. */
     void onTerminated() {
         shards.setHostedShards(self, 0);
     }
 
     // ---- as the coordinator
 
-    /** Whether this run is the oldest that counts, as far as it sees. */
+    /** Returns whether this node is the oldest up or leaving member in the given gossip. */
     boolean isCoordinator(GossipModel gossip) {
         long candidates = gossip.membersIn(Phase.UP, Phase.LEAVING);
         for (long remaining = candidates; remaining != 0; remaining &= remaining - 1) {
@@ -67,7 +68,10 @@ final class ShardRegionModel {
         return BitMasks.contains(candidates, self);
     }
 
-    /** Gives shards away that have no host, and takes them from who leaves. Others may have ended or not. */
+    /**
+     * Assigns shards that have no host, and starts the hand-off of shards on leaving members. The shards of removed
+     * members are reassigned only if {@code haveUnfencedLeasesExpired} is true.
+     */
     void allocateShards(GossipModel gossip, boolean haveUnfencedLeasesExpired) {
         for (int shard = 0; shard < shards.count(); shard++) {
             shards.recoverHomeFromHosts(shard, gossip.members());
@@ -91,7 +95,7 @@ final class ShardRegionModel {
         }
     }
 
-    /** Each shard has its own favorite among those who are up and reached. */
+    /** Assigns a shard to one of the reachable up members, which is selected by the shard number. */
     private void assignShard(GossipModel gossip, int shard) {
         long hosts = gossip.membersIn(Phase.UP) & ~gossip.unreachableFromAny(gossip.members());
         int skipped = Long.bitCount(hosts) == 0 ? 0 : shard % Long.bitCount(hosts);

@@ -18,8 +18,8 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * A cluster in which one node is sick for a while: it stands still again and again, and three in ten of all messages to and from it are
- * lost. Then it is well again, or leaves. Failure detection is what real nodes have.
+ * Simulates a cluster in which one node is sick for a while: it stalls repeatedly, and 30% of the messages to and from
+ * it are lost. Afterward it either recovers or leaves. The nodes use the production failure detector.
  */
 final class SickNodeRun {
     private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
@@ -71,7 +71,7 @@ final class SickNodeRun {
         return new FaultPlan(faults);
     }
 
-    /** Runs to the end or to the first violation. */
+    /** Runs until the cluster has recovered or an invariant is violated. */
     static DowningSimulation.SickNodeResult run(long seed, int nodes, Duration sickDuration) {
         return new SickNodeRun(seed, nodes, sickDuration).execute(seed);
     }
@@ -92,7 +92,7 @@ final class SickNodeRun {
                 seed, healthyRemoved, !isOriginalNodeRunning(sickAddress), violation);
     }
 
-    /** Whether the run that was there from the beginning still is. */
+    /** Returns whether the first node at this address is still running, as opposed to a restarted one. */
     private boolean isOriginalNodeRunning(int address) {
         return world.findNodeAt(address)
                 .filter(node -> node.nodeIndex == address)

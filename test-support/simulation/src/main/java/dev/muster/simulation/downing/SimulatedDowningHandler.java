@@ -2,21 +2,21 @@ package dev.muster.simulation.downing;
 
 import dev.muster.membership.lease.DowningOutput;
 
-/** The outputs of downing that no simulation carries out. */
+/** Provides default handlers for the downing outputs that no simulation executes. */
 public interface SimulatedDowningHandler extends DowningOutput.Handler {
     @Override
     default void onLeaseExpiryChanged(DowningOutput.LeaseExpiryChanged output) {
-        // looked up when it matters
+        // The simulation queries the lease directly when it needs it.
     }
 
     @Override
     default void onLeaseAcquired(DowningOutput.LeaseAcquired output) {
-        // told to people only
+        // This output is only for operators.
     }
 
     @Override
     default void onLeaseLost(DowningOutput.LeaseLost output) {
-        // told to people only
+        // This output is only for operators.
     }
 
     @Override

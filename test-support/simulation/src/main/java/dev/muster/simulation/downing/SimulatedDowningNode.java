@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** One run: the real core of downing, and stand-ins for what it stands between. Does what the actors do in a real node. */
+/**
+ * One simulated node. It connects the production downing state machine to models of Pekko Cluster, sharding and failure
+ * detection, and executes its outputs as the actors do in a real node.
+ */
 final class SimulatedDowningNode implements SimulatedDowningHandler {
     private static final DowningCodec CODEC = new DowningCodec("simulation");
     private static final int FANOUT_WITHOUT_CONVERGENCE = 3;
@@ -55,7 +58,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
                 world.formationSetup == null ? null : new FormationDriver(world, this, world.formationSetup);
     }
 
-    /** This run's own clock, which is not as fast as others. */
+    /** Returns the time on this node's clock, which drifts relative to the other nodes. */
     long localClockNanos() {
         return (long) (world.network.nowNanos() * clockRate);
     }
@@ -65,7 +68,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         world.network.schedulePeriodicTimer(name, world.plan.tickNanos(), now -> tick());
     }
 
-    /** Nothing of it acts any more. */
+    /** Marks the process as terminated, so that it executes no more outputs and hosts no shards. */
     void terminate() {
         isTerminated = true;
         region.onTerminated();
@@ -83,7 +86,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         return isTerminated ? 0 : region.hostedShards();
     }
 
-    // ---- what happens to it
+    // ---- inputs
 
     private void tick() {
         if (daemon.isMember()) {
@@ -105,12 +108,15 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         }
     }
 
-    /** The cluster that it is of; 0 where formation is not simulated, or if it is of none. */
+    /** Returns the id of this node's cluster, or 0 if it has none or formation is not simulated. */
     long clusterId() {
         return clusterId;
     }
 
-    /** It is of that cluster: from now on downing has the record kept, if there is a store. */
+    /**
+     * Records the cluster that this node belongs to. If there is a store, the first call also passes the cluster record
+     * to the downing state machine, which maintains it from then on.
+     */
     void onClusterAssigned(long cluster, ClusterRecord lastRecord) {
         boolean isFirstAssignment = clusterId == 0;
         clusterId = cluster;
@@ -128,7 +134,6 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         reportGossipChange();
     }
 
-    /** Asks a member to let it join. */
     void sendJoinRequest(int member) {
         sendPekkoMessage(member, new PekkoMessage.Join());
     }
@@ -177,7 +182,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         return new PekkoMessage.GossipUpdate(daemon.gossip());
     }
 
-    /** A connection to where {@code other} listens has ended, if this node held one. */
+    /** Reports a closed connection to {@code other}, if this node keeps a liveness connection to it. */
     void onConnectionClosed(int other) {
         if (downing.livenessConnectionTargets().contains(world.nodeTable.nodeId(other))) {
             execute(downing.onConnectionClosed(localClockNanos(), world.nodeTable.nodeId(other)));
@@ -189,7 +194,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         reportGossipChange();
     }
 
-    /** The others hold it for gone. */
+    /** Shuts this node down because the other nodes have removed it or its cluster is being dissolved. */
     void onExpelled() {
         if (daemon.isMember()) {
             daemon.down(nodeIndex);
@@ -264,7 +269,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         }
     }
 
-    /** Shows the core what has changed. */
+    /** Passes a new cluster view to the downing state machine if the gossip has changed. */
     private void reportGossipChange() {
         GossipModel next = daemon.gossip();
         if (!isTerminated && daemon.isMember() && !next.hasSameView(reportedGossip)) {
@@ -276,7 +281,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         }
     }
 
-    /** Shows the core that the detector has changed its mind. */
+    /** Passes a new cluster view to the downing state machine if the failure detector's statuses have changed. */
     private void reportDetectorChange() {
         if (detector.version() != reportedDetectorVersion) {
             reportedDetectorVersion = detector.version();
@@ -287,7 +292,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         }
     }
 
-    // ---- what it does
+    // ---- outputs
 
     private void sendPekkoMessage(int to, PekkoMessage message) {
         if (daemon.gossip().isRemoved(to) && !(message instanceof PekkoMessage.Quarantined)) {
@@ -300,7 +305,10 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
                 new SimulatedFrame.PekkoEnvelope(nodeIndex, to, lastSentSequence, message));
     }
 
-    /** Tells whoever listens at some address now: what was sent to a process never reaches the next one there. */
+    /**
+     * Sends a message to the node that currently runs at a random address. The message is bound to that process and
+     * never reaches its successor.
+     */
     private void sendToRandomAddress(PekkoMessage message) {
         world.findNodeAt(random.nextInt(world.nodeTable.addressCount))
                 .ifPresent(recipient -> sendPekkoMessage(recipient.nodeIndex, message));

@@ -5,26 +5,26 @@ import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;
 import java.util.SortedMap;
 
-/** What one run knows of who is alive. */
+/** The failure detector of a simulated node. Sets of nodes are bit masks of their indexes in {@link NodeTable}. */
 interface SimulatedFailureDetector {
-    /** Something came from {@code nodeIndex}, which hears {@code heardBySender}. */
+    /** Records a message from a node, together with the nodes from which that sender has recently received messages. */
     void onHeardFrom(int nodeIndex, long heardBySender);
 
-    /** Something that detectors say to each other. */
+    /** Handles a frame from another node's failure detector. */
     void receive(SimulatedFrame frame);
 
-    /** Whom it hears itself. */
+    /** Returns the nodes from which this node has recently received a message. */
     long directlyHeardNodes();
 
-    /** Of {@code members}, those whom Pekko is to take for unreachable from here. */
+    /** Returns those of {@code members} that this node must report to Pekko as unreachable. */
     long findUnreachable(long members);
 
-    /** What is held of every run that is known. */
+    /** Returns the status of every known node. */
     SortedMap<NodeId, Status> statuses();
 
-    /** Changes whenever {@link #statuses()} do. */
+    /** Returns a value that changes whenever {@link #statuses()} changes. */
     long version();
 
-    /** Whether anybody is heard. */
+    /** Returns whether this node is isolated, which means that it receives messages from no other node. */
     Isolation isolation();
 }

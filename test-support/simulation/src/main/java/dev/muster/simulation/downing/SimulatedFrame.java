@@ -2,53 +2,59 @@ package dev.muster.simulation.downing;
 
 import java.nio.ByteBuffer;
 
-/** What runs send each other. Runs go by their numbers in {@link NodeTable}. */
+/** A message between simulated nodes. Nodes are identified by their index in {@link NodeTable}. */
 sealed interface SimulatedFrame {
-    /** What downing says, as its codec writes it. */
+    /** A message of the lease and downing protocol, encoded with the production codec. */
     record DowningPacket(ByteBuffer bytes) implements SimulatedFrame {}
 
-    /** What formation says, as its codec writes it. */
+    /** A message of the formation protocol, encoded with the production codec. */
     record FormationPacket(ByteBuffer bytes) implements SimulatedFrame {}
 
-    /** A sign of life with the standing of a run, as it spreads in the group of the failure detector. */
+    /** A periodic broadcast of a node's formation state, which SWIM spreads in production. */
     record Advertisement(int from, ByteBuffer advertisedState) implements SimulatedFrame {}
 
-    /** A packet of SWIM, as its codec writes it. */
+    /** A SWIM packet, encoded with the production codec. */
     record SwimPacket(ByteBuffer bytes) implements SimulatedFrame {}
 
-    /** A heartbeat of Pekko's, or the answer to one. */
+    /** A Pekko heartbeat or its reply. */
     record Heartbeat(int from, int to, boolean isReply) implements SimulatedFrame {}
 
-    /** What Pekko says: over one connection between two runs, so in order and once. */
+    /**
+     * Carries a Pekko message. It models a connection between two nodes, so the recipient uses the sequence number to
+     * drop duplicates and messages that arrive out of order.
+     */
     record PekkoEnvelope(int from, int to, long sequence, PekkoMessage message) implements SimulatedFrame {}
 
-    /** What Pekko says. */
+    /** A message of Pekko Cluster or Cluster Sharding. */
     sealed interface PekkoMessage {
-        /** All that the sender knows of the members. */
+        /** The sender's full membership state. */
         record GossipUpdate(GossipModel gossip) implements PekkoMessage {}
 
-        /** The sender is alive and hears these: failure detectors ask everybody, members of the same cluster or not. */
+        /**
+         * Reports that the sender is alive and lists the nodes it has recently heard from. It is sent to any node,
+         * because failure detection is not limited to members of the same cluster.
+         */
         record Alive(long heardNodes) implements PekkoMessage {}
 
-        /** The sender wants to become a member. */
+        /** Requests that the sender be admitted as a member. */
         record Join() implements PekkoMessage {}
 
-        /** The addressee is one. */
+        /** Confirms that the recipient has been admitted as a member. */
         record Welcome(GossipModel gossip) implements PekkoMessage {}
 
-        /** The addressee was removed: nothing that it says is heard any more, so it has to start anew. */
+        /** Reports that the recipient was removed. The sender ignores all of its messages, so it must restart. */
         record Quarantined() implements PekkoMessage {}
 
-        /** The sender has handed over all that it had, and ends. */
+        /** Reports that the sender has handed off all of its shards and is terminating. */
         record ExitingConfirmed() implements PekkoMessage {}
 
-        /** The addressee is to host a shard. */
+        /** Instructs the recipient to host a shard. */
         record HostShard(int shard, long epoch) implements PekkoMessage {}
 
-        /** The addressee is to stop a shard. */
+        /** Instructs the recipient to stop a shard. */
         record HandOffShard(int shard, long epoch) implements PekkoMessage {}
 
-        /** The sender has stopped a shard. */
+        /** Confirms that the sender has stopped a shard. */
         record ShardStopped(int shard, long epoch) implements PekkoMessage {}
     }
 }

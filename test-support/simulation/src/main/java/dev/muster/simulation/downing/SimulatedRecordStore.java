@@ -8,8 +8,9 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * The store that all nodes share, wherever the network is cut: one record, replaced only by who knows it. Some questions are dealt with only
- * after whoever asked has given up, some answers are lost, and now and then some nodes or all do not reach it.
+ * A simulated store that holds the cluster record and updates it by compare-and-set. Cuts between nodes do not affect
+ * it. It has faults of its own: some requests are executed only after the caller has timed out, some replies are lost,
+ * and at times it is unreachable for some or all nodes.
  */
 final class SimulatedRecordStore {
     private static final long REQUEST_TIMEOUT_NANOS = 2_000 * DowningWorld.MILLISECOND;
@@ -22,7 +23,7 @@ final class SimulatedRecordStore {
     private final List<StoreOutage> outages = new ArrayList<>();
     private ClusterRecord currentRecord = ClusterRecord.NONE;
 
-    /** Nobody at these addresses reaches the store in that time. */
+    /** A period in which the store is unreachable from the addresses in the bit mask. */
     private record StoreOutage(long fromNanos, long untilNanos, long addresses) {}
 
     SimulatedRecordStore(DowningWorld world) {
@@ -36,12 +37,15 @@ final class SimulatedRecordStore {
         }
     }
 
-    /** Tells {@code onReply} the present record, or calls {@code onTimeout}. */
+    /** Reads the record, and later calls either {@code onReply} with it or {@code onTimeout}. */
     void read(SimulatedDowningNode caller, Consumer<ClusterRecord> onReply, Runnable onTimeout) {
         sendRequest(caller, record -> record, onReply, onTimeout);
     }
 
-    /** Replaces the record by {@code next} if that follows on it. */
+    /**
+     * Replaces the record if {@code next} has the following revision. The reply contains the resulting record in either
+     * case.
+     */
     void compareAndSet(
             SimulatedDowningNode caller, ClusterRecord next, Consumer<ClusterRecord> onReply, Runnable onTimeout) {
         sendRequest(caller, record -> record.revision() == next.revision() - 1 ? next : record, onReply, onTimeout);

@@ -17,7 +17,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What a real node has: SWIM, which watches all, and Pekko's heartbeats, by which each member watches the next ones in the ring. */
+/**
+ * The failure detection of a real node: SWIM, which monitors all nodes, combined with Pekko's heartbeats, with which
+ * each member monitors the next members in the ring.
+ */
 final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler {
     private static final PacketCodec CODEC = new PacketCodec("simulation");
     private static final int MONITORED_MEMBERS = 9;
@@ -54,7 +57,7 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
 
     @Override
     public void onHeardFrom(int nodeIndex, long heardBySender) {
-        // SWIM asks for itself
+        // SWIM relies on its own probes.
     }
 
     @Override
@@ -163,7 +166,7 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
         return unreachableMembers;
     }
 
-    /** Whoever has not answered after a second is watched all the same. */
+    /** Sends a heartbeat. If the member has not replied within a second of the first one, monitoring starts anyway. */
     private void monitorAndSendHeartbeat(int nodeIndex) {
         firstHeartbeatSentNanos[nodeIndex] = firstHeartbeatSentNanos[nodeIndex] == UNSEEN
                 ? node.localClockNanos()
@@ -181,7 +184,7 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
         world.network.send(node.name, hostName, new SimulatedFrame.Heartbeat(node.nodeIndex, nodeIndex, isReply));
     }
 
-    /** The next members after this one, by address. */
+    /** Returns the members that follow this node in address order, which are the ones that it monitors. */
     private long nextMembersInRing(long members) {
         long next = 0;
         for (int step = 1; step < world.nodeTable.addressCount && Long.bitCount(next) < MONITORED_MEMBERS; step++) {

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * A cheap stand-in for SWIM: a run is alive if it was heard lately, here or by somebody who was, and of each address only the newest
- * run is known.
+ * A cheap stand-in for SWIM. A node counts as alive if this node has recently received a message from it, or from
+ * another node that has. Only the newest known node at each address gets a status.
  */
 final class TimeoutDetector implements SimulatedFailureDetector {
     private static final long NEVER = Long.MIN_VALUE / 2;
@@ -22,7 +22,10 @@ final class TimeoutDetector implements SimulatedFailureDetector {
     private final long[] lastDirectNanos;
     private final long[] lastIndirectNanos;
 
-    /** Doubts who was silent for {@code timeoutNanos}, counted from when it became a member if nothing was heard of it. */
+    /**
+     * Creates a detector that reports a node as unreachable after {@code timeoutNanos} without a message. For a member
+     * that has never sent one, the timeout starts when it is first seen as a member.
+     */
     TimeoutDetector(NodeTable nodeTable, int self, long timeoutNanos, LongSupplier clock) {
         this.nodeTable = nodeTable;
         this.self = self;

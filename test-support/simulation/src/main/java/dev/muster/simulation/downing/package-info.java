@@ -1,4 +1,7 @@
-/** Downing, leases and ownership on a model of Pekko Cluster: no two nodes may act for one entity, and a quorum must go on. */
+/**
+ * Simulates downing, leases and shard ownership on a model of Pekko Cluster. It checks that two nodes never act for the
+ * same entity, and that a quorum keeps serving.
+ */
 @NullMarked
 package dev.muster.simulation.downing;
 

@@ -12,15 +12,18 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Runs every schedule of a scenario: at each time, every disturbance that is left, and none. Each state once. */
+/**
+ * Adapts a {@link ExploredCluster} to the {@link Explorer}. In every state, the next step is either one of the possible
+ * disturbances, while the budget lasts, or half a round of normal operation.
+ */
 public final class Exploration implements Explorer.State<Exploration.Step> {
-    /** What is explored, by name. */
+    /** The predefined scenarios, by name. */
     public static final Map<String, ExplorationScenario> SCENARIOS = createScenarios();
 
-    /** How long the beginning may take until all are up and have leases. */
+    /** The number of steps after which all initial members are up and hold leases. */
     private static final int WARMUP_STEPS = 24;
 
-    /** A disturbance, or without one a round. */
+    /** A step of a schedule: a disturbance, or half a round of normal operation if {@code disturbance} is null. */
     public record Step(@Nullable Disturbance disturbance, String description) {
         private static final Step ROUND = new Step(null, "round");
 
@@ -58,7 +61,9 @@ public final class Exploration implements Explorer.State<Exploration.Step> {
         this.remainingDisturbances = remainingDisturbances;
     }
 
-    /** From the time when all are up, and no more than so many states. */
+    /**
+     * Explores a scenario from the point at which all initial members are up, and stops after {@code maxStates} states.
+     */
     public static Explorer.Result<Step> explore(ExplorationScenario scenario, int maxStates) {
         ExploredCluster cluster = new ExploredCluster(scenario);
         for (int round = 0; round < WARMUP_STEPS; round++) {

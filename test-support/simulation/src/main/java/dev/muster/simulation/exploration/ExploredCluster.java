@@ -17,8 +17,9 @@ import java.util.List;
 import java.util.Queue;
 
 /**
- * A small cluster in rounds. In each, those who run renew their leases, hear each other where links are open, tell who is silent,
- * gossip, and lead; so between two disturbances everything follows. What comes to a paused run waits.
+ * A small cluster that runs in deterministic rounds, so that disturbances are the only source of branching in an
+ * exploration. In each round, the active nodes renew their leases over the open links, detect silent nodes, gossip, and
+ * run the leader actions. Messages to a paused node are held until it resumes.
  */
 final class ExploredCluster {
     final ExplorationScenario scenario;
@@ -66,7 +67,7 @@ final class ExploredCluster {
 
     // ---- disturbances
 
-    /** All that may be disturbed now. */
+    /** Returns every disturbance that can be applied in the current state. */
     List<Disturbance> possibleDisturbances() {
         List<Disturbance> all = new ArrayList<>();
         for (Disturbance.Kind kind : scenario.kinds()) {
@@ -128,7 +129,10 @@ final class ExploredCluster {
         }
     }
 
-    /** What waits for {@code nodeIndex} arrives, unless it still has to wait; what comes late comes twice. */
+    /**
+     * Delivers the node's held messages, unless it is still paused or their link is still delayed. Each is delivered
+     * twice, to cover duplication.
+     */
     private void releaseHeldMessages(int nodeIndex) {
         List<Envelope> held = List.copyOf(nodes[nodeIndex].heldMessages);
         nodes[nodeIndex].heldMessages.clear();
@@ -153,9 +157,9 @@ final class ExploredCluster {
         }
     }
 
-    // ---- a round
+    // ---- rounds
 
-    /** The next half of a round: in one they speak of leases, in the other Pekko does its part. */
+    /** Runs the next half of a round. The halves alternate between the lease protocol and Pekko's membership logic. */
     void runHalfRound() {
         isLeasePhaseDone = !isLeasePhaseDone;
         if (isLeasePhaseDone) {
@@ -234,7 +238,7 @@ final class ExploredCluster {
         return nowNanos;
     }
 
-    /** Sends {@code envelope}, unless its link is cut. */
+    /** Queues a message for delivery, unless its link is cut. */
     void send(Envelope envelope) {
         if (isLinkOpen(envelope.from(), envelope.to())) {
             inFlight.add(envelope);
@@ -255,9 +259,12 @@ final class ExploredCluster {
         }
     }
 
-    // ---- what must hold
+    // ---- invariants
 
-    /** What one takes over from another, that one must not act for any more. */
+    /**
+     * Checks that a node whose shards may have been reassigned does not hold a lease at the same time as a possible new
+     * owner.
+     */
     private void checkSingleOwner() {
         for (int oldOwner = 0; oldOwner < nodeTable.nodeCount; oldOwner++) {
             if (!hasLease(oldOwner)) {
@@ -300,7 +307,7 @@ final class ExploredCluster {
         return (openLinks >>> (from * nodeTable.nodeCount + to) & 1) != 0;
     }
 
-    // ---- its state
+    // ---- state digest
 
     StateDigest.Value digest() {
         StateDigest digest = new StateDigest();

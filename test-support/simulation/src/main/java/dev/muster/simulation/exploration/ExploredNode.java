@@ -21,11 +21,14 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** One run of a {@link ExploredCluster}: the real core of downing, a model of Pekko Cluster, and what the run holds of others. */
+/**
+ * One node of a {@link ExploredCluster}. It consists of the production downing state machine, a model of Pekko Cluster,
+ * and a simple failure detector.
+ */
 final class ExploredNode implements SimulatedDowningHandler {
     final ClusterDaemonModel daemon;
     final DowningStateMachine downing;
-    /** When each run is gone for this one, so that it gives that one's shards away. */
+    /** For each other node, the time from which this node would reassign that node's shards. */
     final long[] reassignableAtNanos;
 
     final List<Envelope> heldMessages = new ArrayList<>();
@@ -69,7 +72,7 @@ final class ExploredNode implements SimulatedDowningHandler {
         return isRunning && !daemon.isTerminated();
     }
 
-    /** Tells the daemon who has been silent for too long. */
+    /** Reports the nodes that have been silent for too many rounds, or are fenced, to the daemon as unreachable. */
     void detectFailures() {
         int detectionRounds = cluster.scenario.detectionRounds();
         long unavailable = 0;
@@ -85,7 +88,7 @@ final class ExploredNode implements SimulatedDowningHandler {
         reportGossipChange();
     }
 
-    /** Shows the core what has changed. */
+    /** Passes a new cluster view to the downing state machine if the gossip has changed. */
     void reportGossipChange() {
         GossipModel next = daemon.gossip();
         if (next.hasSameView(reportedGossip)) {
@@ -155,7 +158,10 @@ final class ExploredNode implements SimulatedDowningHandler {
         throw new AssertionError("explorations do not simulate a store");
     }
 
-    /** Adds its state, but for its gossips: those of all runs are digested together. */
+    /**
+     * Adds this node's state to the digest. Its gossips are only appended to {@code gossips}, because those of all
+     * nodes are digested together.
+     */
     void addToDigest(StateDigest digest, StateReflector reflector, List<GossipModel> gossips) {
         digest.add((isAlive() ? 1 : 0) + (isPaused ? 2 : 0) + (daemon.isMember() ? 4 : 0));
         if (isAlive()) {

@@ -26,10 +26,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies and digests of the core, by its fields, so that production code needs neither. Instants are digested as how long ago they
- * are, up to a horizon beyond which nobody asks, so that a world in which nothing changes any more is one state.
+ * Copies and digests the downing state machine by reflection, so that production code does not need to support either.
+ *
+ * <p>The digest depends on field names. A numeric field or collection whose name ends in {@code Nanos} holds
+ * timestamps, and any other number is treated as a renewal number. A record component named {@code sentNanos} marks a
+ * pending renewal. Renaming such fields in the {@code lease} package changes which states count as equal.
+ *
+ * <p>Timestamps are digested relative to the current time, and all those older than a horizon count as equal because
+ * the protocol no longer distinguishes them. An idle cluster is therefore a finite set of states.
  */
-@SuppressWarnings({"EnumOrdinal", "unchecked"}) // a digest lasts no longer than the run
+@SuppressWarnings({"EnumOrdinal", "unchecked"}) // the ordinal is only used in an in-memory digest
 final class StateReflector {
     private static final String STATE_MACHINE_PACKAGE = DowningStateMachine.class.getPackageName();
     private static final String TIMESTAMP_SUFFIX = "Nanos";
@@ -42,7 +48,7 @@ final class StateReflector {
     private final StateDigest digest;
     private final Set<Object> digested = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /** Digests what is so at {@code nowNanos}. */
+    /** Creates an instance that digests timestamps relative to {@code nowNanos}. */
     StateReflector(long nowNanos, long horizonNanos, StateDigest digest) {
         this.nowNanos = nowNanos;
         this.horizonNanos = horizonNanos;
@@ -51,13 +57,16 @@ final class StateReflector {
 
     // ---- copies
 
-    /** Gives {@code to}, which was made with the same arguments, the state of {@code from}. What is replaced and never changed is shared. */
+    /**
+     * Copies the state of {@code from} into {@code to}, which must have been constructed with the same arguments.
+     * Values in non-final fields are shared, because they are replaced and never modified.
+     */
     static <M> M copy(M from, M to) {
         copy(from, to, Collections.newSetFromMap(new IdentityHashMap<>()));
         return to;
     }
 
-    /** A part that several others use is copied once. */
+    /** Copies recursively. {@code visited} ensures that a component shared by several others is copied only once. */
     private static void copy(Object from, Object to, Set<Object> visited) {
         try {
             for (Field field : fieldsOf(from.getClass())) {
@@ -79,7 +88,9 @@ final class StateReflector {
         }
     }
 
-    /** Records of the core may hold collections that change. */
+    /**
+     * Copies a record of the state machine, because it may contain mutable collections. Returns other values unchanged.
+     */
     private static Object copyIfMutableRecord(Object value) {
         if (!(value instanceof Record) || !isInStateMachinePackage(value) || value instanceof Decision) {
             return value;
@@ -103,7 +114,7 @@ final class StateReflector {
         return value.getClass().getPackageName().equals(STATE_MACHINE_PACKAGE);
     }
 
-    /** Whether it has a state of its own, such as the book of grants. */
+    /** Returns whether the value is a mutable part of the state machine, such as the lease grantor. */
     private static boolean isStatefulComponent(@Nullable Object value) {
         return value != null
                 && isInStateMachinePackage(value)
@@ -138,7 +149,7 @@ final class StateReflector {
 
     // ---- digests
 
-    /** Adds all that {@code downing} remembers, and what waits for it. */
+    /** Adds the state of the state machine and the messages held back for it. */
     void addStateMachine(DowningStateMachine downing, List<LeaseMessage> heldMessages) {
         pendingVoteNumbers = heldMessages.stream()
                 .filter(LeaseMessage.Vote.class::isInstance)
@@ -148,7 +159,7 @@ final class StateReflector {
         heldMessages.forEach(message -> addValue("waiting", message));
     }
 
-    /** Apart from what it was made with and the picture. */
+    /** Adds all fields of a component, except for constants set by the constructor and for the cluster view. */
     private void addFields(Object component) {
         try {
             for (Field field : fieldsOf(component.getClass())) {
@@ -166,7 +177,7 @@ final class StateReflector {
         }
     }
 
-    /** What follows from the gossip, which is digested for itself. */
+    /** Returns whether the value is derived from the gossip, which is digested separately. */
     private static boolean isDerivedFromGossip(@Nullable Object value) {
         return value instanceof Picture || value instanceof Judgement || value instanceof Census;
     }
@@ -204,7 +215,10 @@ final class StateReflector {
         }
     }
 
-    /** The number of a renewal matters only beside those of votes that are still to come. */
+    /**
+     * Adds a timestamp or a renewal number. A renewal number matters only in comparison with the numbers of the votes
+     * that are still to be delivered.
+     */
     private void addNumber(String name, long number) {
         if (name.endsWith(TIMESTAMP_SUFFIX)) {
             digest.add(Math.max(-horizonNanos, number - nowNanos));
@@ -213,7 +227,10 @@ final class StateReflector {
         }
     }
 
-    /** A renewal of long ago that no quorum has granted is of no use any more. */
+    /**
+     * Adds the components of a record. Skips pending renewals that are older than the horizon, because they can no
+     * longer extend a lease.
+     */
     private void addRecord(Record record) {
         try {
             for (Field field : fieldsOf(record.getClass())) {

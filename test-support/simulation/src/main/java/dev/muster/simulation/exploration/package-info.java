@@ -1,4 +1,7 @@
-/** Every order of some disturbances of a small cluster, as far as it differs in what the state machines hold. */
+/**
+ * Model checks the downing protocol by trying every ordering of a few disturbances in a small cluster. Orderings that
+ * lead to the same state are explored only once.
+ */
 @NullMarked
 package dev.muster.simulation.exploration;
 

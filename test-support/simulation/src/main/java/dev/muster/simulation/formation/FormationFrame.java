@@ -6,18 +6,21 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.SortedSet;
 
-/** What travels between the simulated nodes: formation's own bytes, and what stands in for SWIM and for Pekko. */
+/**
+ * A message between simulated nodes: either a real formation packet or a simplified substitute for SWIM or Pekko
+ * traffic.
+ */
 sealed interface FormationFrame {
-    /** A packet of formation, through its real codec. */
+    /** A formation packet, encoded with the production codec. */
     record FormationPacket(ByteBuffer bytes) implements FormationFrame {}
 
     /**
-     * Sign of life, stands in for SWIM's group.
+     * A heartbeat that substitutes for SWIM's probes and gossip.
      *
-     * @param startCount which start of a process at this address it is
-     * @param stateVersion of the standing, raised by its owner
-     * @param advertisedState the standing's bytes
-     * @param knownAddresses other addresses
+     * @param startCount how many times a process has started at the sender's address
+     * @param stateVersion the version of the advertised state, which the sender increments on every change
+     * @param advertisedState the sender's encoded advertised state
+     * @param knownAddresses the addresses of the sender's live peers
      */
     record Heartbeat(
             NodeId from,
@@ -27,9 +30,9 @@ sealed interface FormationFrame {
             List<ContactPoint> knownAddresses)
             implements FormationFrame {}
 
-    /** Stands in for Pekko's join. */
+    /** Substitutes for Pekko's join request. */
     record JoinRequest(NodeId from, NodeId to) implements FormationFrame {}
 
-    /** Stands in for Pekko's welcome and for its gossip. */
+    /** Substitutes for Pekko's welcome message and membership gossip. */
     record MemberGossip(NodeId from, NodeId to, long clusterId, SortedSet<NodeId> members) implements FormationFrame {}
 }

@@ -5,7 +5,7 @@ import dev.muster.membership.NodeId;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** One address, at which one run after the other lives. */
+/** A simulated host with a fixed address. It runs at most one node at a time, and every restart creates a new node. */
 final class FormationHost {
     private final FormationWorld world;
     private final ContactPoint address;
@@ -32,7 +32,7 @@ final class FormationHost {
         started.start();
     }
 
-    /** The network has ended the run by itself. */
+    /** Cleans up after the virtual network has crashed this host's node as part of a fault plan. */
     void onCrashedByNetwork() {
         SimulatedFormationNode stopped = node;
         if (stopped != null) {
@@ -42,7 +42,7 @@ final class FormationHost {
         }
     }
 
-    /** Ends the run; another starts after {@code downtimeNanos}. */
+    /** Crashes the running node, if there is one, and schedules a restart after the given downtime. */
     void crash(long downtimeNanos) {
         SimulatedFormationNode stopped = node;
         if (stopped != null) {
@@ -58,7 +58,7 @@ final class FormationHost {
         return nameOf(index);
     }
 
-    /** The first is n1. */
+    /** Returns the name of the host with the given zero-based index: n1, n2 and so on. */
     static String nameOf(int index) {
         return "n" + (index + 1);
     }
@@ -67,12 +67,12 @@ final class FormationHost {
         return index;
     }
 
-    /** Of which cluster the run is; 0 if of none or if nothing runs. */
+    /** Returns the id of the running node's cluster, or 0 if it has none or no node is running. */
     long clusterId() {
         return node == null ? 0 : node.clusterId();
     }
 
-    /** The same, if the run knows that the cluster is confirmed. */
+    /** Returns the id of the running node's cluster if the node considers it confirmed, and 0 otherwise. */
     long confirmedClusterId() {
         return node != null && node.isMember() ? node.clusterId() : 0;
     }

@@ -3,18 +3,18 @@ package dev.muster.simulation.formation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one race ended.
+ * The outcome and statistics of one simulated formation race.
  *
- * @param seed that replays it
- * @param nodeCount how many started
- * @param initialNodes how many were needed
- * @param violation the broken invariant, or null
- * @param settledNanos from the end of the faults until one cluster held everyone
- * @param clustersFormed how many clusters were formed, one after the other
- * @param dissolutions how many nodes dissolved what was not confirmed
- * @param voteRequests how often votes were asked for
- * @param messagesDelivered how many messages of formation were delivered
- * @param traceHash equal for two runs of one seed
+ * @param seed the seed that replays the race
+ * @param nodeCount the number of hosts
+ * @param initialNodes the number of nodes required to form a cluster
+ * @param violation a description of the violated invariant, or null if there was none
+ * @param settledNanos the time from the end of the faults until all nodes were in one cluster
+ * @param clustersFormed the number of clusters that were formed during the race
+ * @param dissolutions the number of times a node abandoned its cluster
+ * @param voteRequests the number of vote requests that were sent
+ * @param messagesDelivered the number of formation messages that were delivered
+ * @param traceHash a hash of the network trace, which is identical for two runs with the same seed
  */
 public record FormationRaceResult(
         long seed,

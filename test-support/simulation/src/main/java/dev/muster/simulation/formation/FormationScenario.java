@@ -15,20 +15,20 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 
 /**
- * What happens to one race of starting nodes; all of it follows from the seed.
+ * The setup and the faults of one formation race, all derived from a seed.
  *
- * @param addresses where nodes run
- * @param settings of every node
- * @param actualContacts the right contact points
- * @param startTimesNanos when each node starts first
- * @param crashes of nodes, at times of their own
- * @param triggeredCrashes crashes of whoever takes the given step
- * @param partitions of the network
- * @param linkFaults of every message until the chaos ends
- * @param chaosNanos when faults end and discovery becomes right
- * @param founderIsolation what happens when the first cluster is formed
- * @param faultPlan faults that someone asked for
- * @param hasLongPartitions whether cuts outlast votes; then nothing restarts before the chaos ends
+ * @param addresses the addresses of the hosts
+ * @param settings the formation settings of every node
+ * @param actualContacts the contact points that discovery returns when it works correctly
+ * @param startTimesNanos the time at which each host first starts its node
+ * @param crashes crashes at fixed times
+ * @param triggeredCrashes crashes that are triggered by a protocol step
+ * @param partitions the network partitions
+ * @param linkFaults the loss, duplication and delay that apply to all messages until the chaos period ends
+ * @param chaosNanos the end of the chaos period, when faults stop and discovery becomes correct
+ * @param founderIsolation the fault that is injected when the first cluster is formed
+ * @param faultPlan additional faults supplied by the caller
+ * @param hasLongPartitions whether partitions can outlast votes; if so, no node restarts before the chaos period ends
  */
 record FormationScenario(
         List<ContactPoint> addresses,
@@ -47,7 +47,7 @@ record FormationScenario(
     static final long SECONDS = 1_000_000_000L;
     private static final Duration CONFIRM_WITHIN = Duration.ofSeconds(5);
 
-    /** The steps of forming a cluster after which a node may be killed. */
+    /** The protocol steps that can trigger the crash of the node that performs them. */
     enum FormationStep {
         REQUEST_VOTE,
         VOTE,
@@ -58,27 +58,30 @@ record FormationScenario(
         CONFIRM
     }
 
-    /** A crash of node {@code node}, which starts anew after a while. */
+    /** A crash of the node with the given index at a fixed time, followed by a restart. */
     record Crash(int node, long atNanos, long downtimeNanos) {}
 
-    /** The crash of the first node that takes {@code step}, shortly after it does. */
+    /** A crash of the first node that performs {@code step}, shortly after it does so, followed by a restart. */
     record TriggeredCrash(FormationStep step, long delayNanos, long downtimeNanos) {}
 
-    /** Nothing between {@code side} and the rest, or only not towards the rest. */
+    /**
+     * A partition between the hosts with the given indexes and all others. A one-way partition blocks only the traffic
+     * from those hosts to the others.
+     */
     record Partition(List<Integer> side, boolean isOneWay, long atNanos, long durationNanos) {}
 
     /**
-     * The founder of the first cluster is cut off the moment it forms it, and some of the others start anew: what they
-     * has voted is forgotten, while the founder waits for members.
+     * Isolates the founder of the first cluster at the moment it forms that cluster, and restarts some of the other
+     * nodes. They lose their votes while the founder is still waiting for members.
      *
-     * @param durationNanos how long it is cut off; 0 = no ambush
-     * @param restartFraction how many of the others start anew
+     * @param durationNanos how long the founder is isolated; 0 disables this fault
+     * @param restartFraction the probability with which each other node is restarted
      */
     record FounderIsolation(long durationNanos, double restartFraction) {
         static final FounderIsolation NONE = new FounderIsolation(0, 0);
     }
 
-    /** A plan with everything that chance allows. */
+    /** Generates a scenario from the seed, drawing on all kinds of faults. */
     static FormationScenario random(long seed, int fixedNodes, long minChaosNanos) {
         SplittableRandom random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 1);
         int nodes = fixedNodes > 0 ? fixedNodes : 2 + random.nextInt(8);
@@ -123,7 +126,10 @@ record FormationScenario(
                 hasLongPartitions);
     }
 
-    /** The same nodes, starts and discovery, with other faults, which bad discovery outlasts a little. */
+    /**
+     * Returns a scenario with the same nodes, start times and discovery, but with only the faults of the given plan.
+     * Discovery stays unreliable until at least one second after the plan ends.
+     */
     FormationScenario withFaultPlan(FaultPlan plan) {
         return new FormationScenario(
                 addresses,
@@ -172,7 +178,10 @@ record FormationScenario(
         return 100 * MILLIS + random.nextLong(random.nextBoolean() ? 400 * MILLIS : 5 * SECONDS);
     }
 
-    /** Short cuts end before a run that started during one counts as grown, and two seconds lie between two of them. */
+    /**
+     * Generates partitions that are at least two seconds apart. A short partition heals before a node that started
+     * during it becomes mature.
+     */
     private static List<Partition> randomPartitions(
             SplittableRandom random, int nodes, long chaosNanos, boolean isLong) {
         List<Partition> partitions = new ArrayList<>();

@@ -9,24 +9,26 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * Races of starting nodes, one for each seed: they start at random times, their discovery is empty, late, stale, partial and
- * wrong, messages are lost, doubled and late, nodes crash and start anew, in particular whoever is forming, and the network
- * is cut. No instant may see nodes of two clusters, and {@link #SETTLE_TIMEOUT_NANOS} after the faults have ended everyone must be of
- * one.
+ * Simulates nodes racing to form a cluster, with one deterministic race per seed. Nodes start at random times, and
+ * discovery returns empty, late, stale, partial and wrong results. Messages are lost, duplicated and delayed, the
+ * network is partitioned, and nodes crash and restart, especially while they are forming a cluster. Two clusters must
+ * never exist at the same instant, and all nodes must be in one cluster within {@link #SETTLE_TIMEOUT_NANOS} after the
+ * faults end.
  *
- * <p>LinkFaults go as far as the core promises to bear them: either the network is cut for at most half of
- * {@code confirmWithin} at a time, or for longer, but then nothing starts anew before it has healed.
+ * <p>The generated faults stay within what the protocol guarantees to tolerate: either each partition lasts at most
+ * half of {@code confirmWithin}, or partitions last longer but no node restarts until they have healed.
  */
 public final class FormationSimulation {
-    /** How long after the faults everyone must be of one cluster: twelve times {@code confirmWithin}. */
+    /**
+     * The time after the faults end within which all nodes must be in one cluster: twelve times {@code confirmWithin}.
+     */
     public static final long SETTLE_TIMEOUT_NANOS = 60 * FormationScenario.SECONDS;
 
     private static final long MIN_CHAOS_NANOS = 12 * FormationScenario.SECONDS;
 
-    /** Makes the core of one run. */
+    /** Creates the state machine for each simulated node, so that tests can disable rules. */
     @FunctionalInterface
     public interface ProtocolFactory {
-        /** A core that starts now. */
         FormationProtocol create(NodeStartTime startTime, FormationSettings settings, RandomGenerator random);
     }
 
@@ -37,26 +39,26 @@ public final class FormationSimulation {
         return new FormationProtocol(startTime, settings, null, random);
     }
 
-    /** One race of 2 to 9 nodes. */
+    /** Runs one race of 2 to 9 nodes. */
     public static FormationRaceResult run(long seed) {
         return run(seed, 0, MIN_CHAOS_NANOS);
     }
 
     /**
-     * One race.
+     * Runs one race.
      *
-     * @param nodeCount how many start, at least 2; 0 lets the seed choose from 2 to 9
-     * @param minChaosNanos how long faults last, at least; up to fifteen seconds come on top
+     * @param nodeCount the number of nodes, at least 2; 0 chooses 2 to 9 based on the seed
+     * @param minChaosNanos the minimum duration of the faults; the seed adds up to 15 seconds
      */
     public static FormationRaceResult run(long seed, int nodeCount, long minChaosNanos) {
         return run(seed, nodeCount, minChaosNanos, FormationSimulation::createDefaultProtocol);
     }
 
     /**
-     * One race under the faults of {@code faultPlan} instead of those of the seed; nodes are called n1, n2 and so on. LinkFaults may go
-     * beyond what the core promises to bear.
+     * Runs one race with the faults of the given plan instead of those generated from the seed. The nodes are named n1,
+     * n2 and so on. The plan may exceed what the protocol guarantees to tolerate.
      *
-     * @throws IllegalArgumentException if the plan names a node that there is not, or wants what cannot be simulated
+     * @throws IllegalArgumentException if the plan names an unknown node or contains a fault that cannot be simulated
      */
     public static FormationRaceResult run(long seed, int nodeCount, FaultPlan faultPlan) {
         faultPlan.requireNames(nodeNames(seed, nodeCount));
@@ -66,7 +68,10 @@ public final class FormationSimulation {
                 .run(seed, SETTLE_TIMEOUT_NANOS);
     }
 
-    /** The names of the nodes in the race of {@code seed}; their number as in {@link #run(long, int, long)}. */
+    /**
+     * Returns the names of the nodes in the race for {@code seed}. The node count is interpreted as in
+     * {@link #run(long, int, long)}.
+     */
     public static List<String> nodeNames(long seed, int nodeCount) {
         return IntStream.range(
                         0,
@@ -77,14 +82,14 @@ public final class FormationSimulation {
                 .toList();
     }
 
-    /** One race of cores that {@code protocolFactory} makes. */
+    /** Runs one race with state machines created by the given factory. */
     public static FormationRaceResult run(
             long seed, int nodeCount, long minChaosNanos, ProtocolFactory protocolFactory) {
         return new FormationWorld(seed, FormationScenario.random(seed, nodeCount, minChaosNanos), protocolFactory)
                 .run(seed, SETTLE_TIMEOUT_NANOS);
     }
 
-    /** How long faults last at least where nobody says. */
+    /** Returns the default minimum duration of the faults. */
     public static long defaultMinChaosNanos() {
         return MIN_CHAOS_NANOS;
     }

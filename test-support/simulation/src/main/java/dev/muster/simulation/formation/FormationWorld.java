@@ -16,9 +16,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** One race: the machines, what happens to them, and what must hold all the time. */
+/**
+ * Runs one formation race. It owns the hosts and the virtual network, injects the faults of the scenario, and checks
+ * the invariants.
+ */
 final class FormationWorld {
-    /** How long after its end a run disappears from the members, as downing would have it. */
+    /** The delay between a node's crash and its removal from the member lists, which simulates downing. */
     static final long REMOVAL_DELAY_NANOS = 3 * FormationScenario.SECONDS;
 
     private final FormationScenario scenario;
@@ -74,7 +77,7 @@ final class FormationWorld {
         });
     }
 
-    /** Keeps the machines in step with a fault plan that crashes them. */
+    /** Stops and restarts the simulated nodes when a fault plan crashes or restarts their hosts. */
     private final class FaultPlanHooks implements FaultPlanExecutor.NodeLifecycleHooks {
         @Override
         public void restart(String name) {
@@ -101,7 +104,10 @@ final class FormationWorld {
         }
     }
 
-    /** Runs until one cluster holds everyone, an invariant breaks, or {@code settleTimeoutNanos} have passed since the chaos. */
+    /**
+     * Runs the race until all nodes are in one cluster, an invariant is violated, or {@code settleTimeoutNanos} have
+     * passed since the end of the chaos period.
+     */
     FormationRaceResult run(long seed, long settleTimeoutNanos) {
         network.runUntil(scenario.chaosNanos());
         long endNanos = scenario.chaosNanos() + settleTimeoutNanos;
@@ -140,7 +146,10 @@ final class FormationWorld {
         return confirmed.size() == 1 && !confirmed.contains(0L);
     }
 
-    /** To be called whenever a run has become a member. */
+    /**
+     * Records a violation if the running nodes belong to more than one cluster. Call it whenever a node has become a
+     * member.
+     */
     void checkSingleCluster() {
         TreeSet<Long> activeClusterIds = new TreeSet<>();
         hosts.forEach(host -> activeClusterIds.add(host.clusterId()));
@@ -156,7 +165,7 @@ final class FormationWorld {
         }
     }
 
-    /** A node takes a step; this may be its last. */
+    /** Records that a node performed a protocol step, and schedules its crash if the scenario has one for that step. */
     void onStep(FormationHost host, FormationScenario.FormationStep step) {
         if (step == FormationScenario.FormationStep.REQUEST_VOTE) {
             voteRequests++;
@@ -205,7 +214,7 @@ final class FormationWorld {
         stoppedAtNanos.put(node, network.nowNanos());
     }
 
-    /** Takes away whom downing would have removed by now. */
+    /** Removes from {@code members} the stopped nodes that downing would have removed by now. */
     void removeStoppedNodes(Collection<NodeId> members) {
         members.removeIf(node -> {
             Long stopNanos = stoppedAtNanos.get(node);
@@ -213,7 +222,10 @@ final class FormationWorld {
         });
     }
 
-    /** When a run that has dissolved its cluster is started anew. */
+    /**
+     * Returns the delay before a node that abandoned its cluster is restarted. With long partitions, the restart waits
+     * for the end of the chaos period.
+     */
     long restartDelayNanos(SplittableRandom random) {
         long delayNanos = 500 * FormationScenario.MILLIS + random.nextLong(2 * FormationScenario.SECONDS);
         boolean mustWait = scenario.hasLongPartitions() && network.nowNanos() < scenario.chaosNanos();
@@ -224,7 +236,7 @@ final class FormationWorld {
         return network.nowNanos() < scenario.chaosNanos();
     }
 
-    /** Which machine that address is; empty where there is none. */
+    /** Returns the name of the host at the given address, or empty if there is none. */
     Optional<String> hostNameAt(ContactPoint contact) {
         return Optional.ofNullable(hostNames.get(contact));
     }

@@ -21,7 +21,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** One run: the real core, a stand-in for SWIM's group, a stand-in for Pekko's membership, and bad discovery. */
+/**
+ * One simulated node from start to crash. It runs the production {@link FormationProtocol} state machine against
+ * simplified substitutes for SWIM and Pekko's membership, and against unreliable discovery.
+ */
 final class SimulatedFormationNode implements FormationOutput.Handler {
     private static final FormationCodec CODEC = new FormationCodec("race");
     private static final long BASE_EPOCH_SECONDS = 1_700_000_000;
@@ -76,7 +79,7 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
         world.network().schedulePeriodicTimer(host.name(), FormationScenario.SECONDS, now -> discover());
     }
 
-    /** Nothing of it acts any more. */
+    /** Stops the node, after which it executes no further outputs. */
     void stop() {
         isStopped = true;
     }
@@ -93,12 +96,12 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
         return !isStopped && clusterId != 0 && protocol.advertisedState().isMember();
     }
 
-    /** This run's own clock, which is neither right nor as fast as others. */
+    /** Returns the time on this node's own clock, which has a random offset and drifts by up to 3 percent. */
     private long localClockNanos() {
         return clockOffsetNanos + (long) (world.network().nowNanos() * clockRate);
     }
 
-    // ---- discovery
+    // Contact point discovery
 
     private void discover() {
         SortedSet<ContactPoint> actualContacts = world.scenario().actualContacts();
@@ -131,7 +134,7 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
         return corrupted;
     }
 
-    // ---- the group
+    // Substitute for SWIM
 
     private void sendHeartbeats() {
         long nowNanos = world.network().nowNanos();
@@ -176,7 +179,7 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
                                 world.network().nowNanos())));
     }
 
-    // ---- the cluster
+    // Substitute for Pekko's membership
 
     private void gossipMembers() {
         if (clusterId != 0) {
@@ -231,7 +234,7 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
         }
     }
 
-    // ---- carrying out
+    // Inputs and outputs of the state machine
 
     void receive(FormationFrame frame) {
         if (frame instanceof FormationFrame.Heartbeat heartbeat) {
@@ -327,7 +330,7 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
 
     @Override
     public void reportStatus(FormationOutput.ReportStatus output) {
-        // For people only.
+        // The status text is only for operators and does not affect the simulation.
     }
 
     @Override

@@ -1,4 +1,7 @@
-/** Races of starting nodes in virtual time: at no instant may there be two clusters, and in the end there must be one. */
+/**
+ * Simulates nodes racing to form a cluster in virtual time. It checks that two clusters never exist at the same
+ * instant, and that all nodes end up in one cluster.
+ */
 @NullMarked
 package dev.muster.simulation.formation;
 

@@ -6,8 +6,9 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * Two hundred nodes that join through three contact points within ten seconds; then half of them end and start again at
- * once, at the same addresses, while the others know them by incarnations that the new runs have not reached.
+ * Measures mass joins and restarts. Two hundred nodes join through three contact points within ten seconds. Half of
+ * them then restart at once at the same addresses, while the others still hold higher incarnation numbers for those
+ * addresses.
  */
 final class ChurnExperiment {
     private static final int NODES = 200;
@@ -50,7 +51,10 @@ final class ChurnExperiment {
         return cluster;
     }
 
-    /** Before, a pause makes half of them refute, so that the others know them by a higher incarnation than a new run has. */
+    /**
+     * Restarts half of the nodes. They are paused first, which makes them refute a suspicion and so raises their
+     * incarnation numbers above those of new nodes.
+     */
     private static void measureMassRestart(SwimCluster cluster, int nodes, ExperimentReport report) {
         List<String> half = IntStream.range(0, nodes / 2)
                 .mapToObj(number -> SwimCluster.hostName(number * 2))

@@ -3,7 +3,10 @@ package dev.muster.simulation.membership;
 import dev.muster.simulation.downing.ClusterLifecycleRun;
 import java.util.stream.LongStream;
 
-/** Clusters from their first node on, with and without a store: there must be one in the end, and never two that share a store. */
+/**
+ * Runs clusters from their first start, with and without a store. There must be exactly one cluster in the end, and two
+ * clusters that share a store must never act at the same time.
+ */
 final class ClusterExperiment {
     private static final int SEEDS = 100;
 

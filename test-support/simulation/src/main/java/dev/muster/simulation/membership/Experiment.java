@@ -8,30 +8,30 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The experiments that {@code --experiment} names; each states what it must reach. */
+/** The experiments that {@code --experiment} selects. Each one checks its measurements against targets. */
 enum Experiment {
-    /** The Lifeguard paper's set-up, with plain SWIM, Lifeguard and Muster side by side. */
+    /** Compares plain SWIM, Lifeguard and Muster in the setup of the Lifeguard paper. */
     LIFEGUARD,
-    /** Ten nodes to ten thousand. */
+    /** Measures load and dissemination time with 10 to 10,000 nodes. */
     SCALE,
-    /** One link or one direction cut. */
+    /** Cuts single links in one or both directions. */
     ONEWAY,
-    /** Many join at once, many restart at once. */
+    /** Lets many nodes join at once, and then restart at once. */
     CHURN,
-    /** A partition of an hour. */
+    /** Heals a partition that has lasted an hour. */
     HEAL,
-    /** Nodes that start at once and know little. */
+    /** Lets starting nodes race to form a cluster. */
     FORMATION,
-    /** One sick node in a cluster that downs members. */
+    /** Makes one node stall and lose messages in a cluster with downing. */
     SICK,
-    /** Every order of some disturbances of a small cluster that downs members. */
+    /** Tries every ordering of a few disturbances in a small cluster with downing. */
     EXPLORE,
-    /** Clusters from their first node on, with and without a store. */
+    /** Runs clusters from their first start, with and without a store. */
     CLUSTER;
 
     private static final Set<Experiment> DOWNING_EXPERIMENTS = EnumSet.of(SICK, EXPLORE, CLUSTER);
 
-    /** The one called {@code name}, of those there are for {@code subject}. */
+    /** Returns the experiment with the given name, and throws if it is not available for {@code subject}. */
     static Experiment byName(String subject, String name) {
         List<Experiment> candidates = Arrays.stream(values())
                 .filter(experiment -> subject.equals("downing") == DOWNING_EXPERIMENTS.contains(experiment))

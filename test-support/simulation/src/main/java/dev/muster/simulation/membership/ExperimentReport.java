@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What an experiment finds, printed as it does, a name and a number a line; and which of its targets it missed. */
+/**
+ * Prints the measurements of an experiment as they arrive, one name and value per line, and collects the targets that
+ * it missed.
+ */
 final class ExperimentReport {
     private final List<String> failures = new ArrayList<>();
 
@@ -13,13 +16,16 @@ final class ExperimentReport {
         return this;
     }
 
-    /** A figure that must be at most {@code bound}. */
+    /** Prints a measurement, and records a failure if it exceeds {@code bound}. */
     ExperimentReport printAndRequireAtMost(String name, double value, double bound) {
         print(name, value);
         return require(value <= bound, name + " must be at most " + format(bound) + ", was " + format(value));
     }
 
-    /** A figure that must be within {@code tolerance} of {@code target}, such as 0.05 for five percent. */
+    /**
+     * Prints a measurement, and records a failure if it deviates from {@code target} by more than the fraction
+     * {@code tolerance}, such as 0.05 for five percent.
+     */
     ExperimentReport printAndRequireNear(String name, double value, double target, double tolerance) {
         print(name, value);
         return require(
@@ -28,7 +34,7 @@ final class ExperimentReport {
                         + format(value));
     }
 
-    /** Notes {@code failureMessage} as missed unless it holds. */
+    /** Records a failure if the condition is false. */
     ExperimentReport require(boolean condition, String failureMessage) {
         if (!condition) {
             failures.add(failureMessage);

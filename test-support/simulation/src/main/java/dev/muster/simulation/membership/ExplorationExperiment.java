@@ -3,7 +3,10 @@ package dev.muster.simulation.membership;
 import dev.muster.simulation.Explorer;
 import dev.muster.simulation.exploration.Exploration;
 
-/** Every order of some disturbances of small clusters, in none of which two nodes may act for the same. Takes a minute or two. */
+/**
+ * Explores all predefined scenarios, and checks that two nodes can never act for the same shard. It takes a minute or
+ * two.
+ */
 final class ExplorationExperiment {
     private static final int MAX_STATES = 2_000_000;
 

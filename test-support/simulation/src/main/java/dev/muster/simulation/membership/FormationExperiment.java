@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
 
-/** A thousand races of starting nodes; each must end with exactly one cluster, and no instant see two. */
+/**
+ * Runs races between starting nodes, a thousand by default. Each race must end with exactly one cluster, and two
+ * clusters must never exist at the same time.
+ */
 final class FormationExperiment {
     static final int DEFAULT_SEEDS = 1_000;
 
@@ -17,7 +20,10 @@ final class FormationExperiment {
         return run(options, Optional.empty());
     }
 
-    /** Under the faults of {@code plan}, or under those that each race draws, for as long as the options say. */
+    /**
+     * Runs the races with the given fault plan. Without a plan, each race gets random faults for the duration given in
+     * the options.
+     */
     static ExperimentReport run(SimOptions options, Optional<FaultPlan> plan) {
         long chaosNanos = options.minutes() == 0
                 ? FormationSimulation.defaultMinChaosNanos()

@@ -3,7 +3,10 @@ package dev.muster.simulation.membership;
 import dev.muster.membership.swim.Status;
 import java.util.List;
 
-/** A hundred nodes cut into halves for an hour, then healed: nobody restarts, nobody has contact points. */
+/**
+ * Splits a hundred nodes into halves for an hour, and measures how quickly they reunite without restarts or contact
+ * points.
+ */
 final class HealExperiment {
     private static final int NODES = 100;
     private static final long HOUR_NANOS = 3_600 * SwimCluster.SECOND;

@@ -1,6 +1,6 @@
 package dev.muster.simulation.membership;
 
-/** Something that must never happen happened in a simulated run. */
+/** Thrown when a SWIM simulation violates an invariant. */
 final class InvariantViolationException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -19,8 +19,9 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * The experiments of the Lifeguard paper (section V) in virtual time: 128 nodes, some of which block before they send and
- * after they receive; and one of our own with nodes that run in slices. 15 s of quiet, then up to 120 s.
+ * Repeats the experiments of the Lifeguard paper (section V) in virtual time. Some of 128 nodes block before they send
+ * and after they receive. An additional scenario, which is not in the paper, has nodes that run only in short time
+ * slices. Faults start after 15 s, and a run ends at 120 s.
  */
 final class LifeguardExperiment {
     static final int NODES = 128;
@@ -35,11 +36,11 @@ final class LifeguardExperiment {
     private LifeguardExperiment() {}
 
     /**
-     * What one or more runs gave.
+     * The measurements of one or more runs.
      *
-     * @param firstDetection from the block to the first node that held the blocked one unreachable
-     * @param fullDissemination from the block to the last healthy node that did
-     * @param counts counts, by name
+     * @param firstDetection the times from blocking a node until the first node declared it unreachable
+     * @param fullDissemination the times from blocking a node until the last healthy node declared it unreachable
+     * @param counts the counters, by name
      */
     record Measurements(Percentiles firstDetection, Percentiles fullDissemination, Map<String, Double> counts) {
         static Measurements empty() {
@@ -61,7 +62,10 @@ final class LifeguardExperiment {
         }
     }
 
-    /** All three set-ups for all three protocols; {@code --seeds} sets the repetitions of the others than interval. */
+    /**
+     * Runs all three scenarios for all three protocol variants. {@code --seeds} sets the repetitions of the threshold
+     * and slow scenarios.
+     */
     static ExperimentReport run(SimOptions options) {
         ExperimentReport report = new ExperimentReport();
         Map<SwimVariant, Measurements> thresholds = new EnumMap<>(SwimVariant.class);
@@ -102,7 +106,10 @@ final class LifeguardExperiment {
         report.print(name + ".bytes-per-node-second", measurements.perNodeSecond("bytes"));
     }
 
-    /** What must be reached: the paper's figures by plain SWIM, so that the simulator is believed, then ours. */
+    /**
+     * Checks that plain SWIM reproduces the paper's results, which validates the simulator, and that Muster meets its
+     * own targets.
+     */
     private static void checkTargets(
             ExperimentReport report,
             Map<SwimVariant, Measurements> thresholds,
@@ -152,7 +159,7 @@ final class LifeguardExperiment {
         return Objects.requireNonNull(allMeasurements.get(variant));
     }
 
-    /** The threshold experiment: nodes blocked once, for so long that they are to be found. */
+    /** Blocks nodes once, for long enough that they must be detected. */
     static Measurements runThresholdScenario(SwimVariant variant, long seed, int repetitions) {
         return sum(IntStream.range(0, repetitions * BLOCKED_NODE_COUNTS.length * LONG_PAUSES_MILLIS.length)
                 .parallel()
@@ -165,7 +172,7 @@ final class LifeguardExperiment {
                 .toList());
     }
 
-    /** The interval experiment: nodes blocked again and again; 432 runs a repetition. */
+    /** Blocks nodes repeatedly. One repetition consists of 432 runs. */
     static Measurements runIntervalScenario(SwimVariant variant, long seed, int repetitions) {
         int grid = BLOCKED_NODE_COUNTS.length * PAUSES_MILLIS.length * INTERVALS_MILLIS.length;
         return sum(IntStream.range(0, repetitions * grid)
@@ -181,7 +188,10 @@ final class LifeguardExperiment {
                 .toList());
     }
 
-    /** Nodes that run 10 ms in each 200 to 2000 ms and take 2 ms for each message, for 105 s. */
+    /**
+     * Slows nodes down for 105 s, so that they run for 10 ms after each gap of 200 to 2000 ms and need 2 ms per
+     * message.
+     */
     static Measurements runSlowScenario(SwimVariant variant, long seed, int repetitions) {
         return sum(IntStream.range(0, repetitions * SLOW_NODE_COUNTS.length)
                 .parallel()

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * What a cluster asks of its failure detection while faults happen: nodes leave, are removed, describe themselves and are
- * told of each other, at instants that depend on the seed and not on the faults.
+ * Generates the calls that a cluster makes to its failure detector during a run: nodes leave, are removed, change their
+ * metadata, and are introduced to each other. The times depend only on the seed, not on the faults.
  */
 final class MembershipWorkload {
-    /** So long after the last decision all have heard of it. */
+    /** The time after the last action within which all nodes have been notified of it. */
     static final long MAX_PROPAGATION_NANOS = 10 * SwimCluster.SECOND;
 
     private static final long MAX_DELAY_NANOS = 3 * SwimCluster.SECOND;
@@ -22,9 +22,9 @@ final class MembershipWorkload {
     private final List<String> hostsAllowedToLeave;
 
     /**
-     * For {@code cluster}.
+     * Creates a workload.
      *
-     * @param hostsAllowedToLeave the names that may leave for good
+     * @param hostsAllowedToLeave the names of the nodes that may leave permanently
      */
     MembershipWorkload(SwimCluster cluster, List<String> hostsAllowedToLeave) {
         this.cluster = cluster;
@@ -32,7 +32,7 @@ final class MembershipWorkload {
         this.random = cluster.network.random("workload");
     }
 
-    /** Draws what happens between the two instants, at the first of which nodes exist. */
+    /** Schedules random actions between the two times. The nodes must exist by {@code beginNanos}. */
     void schedule(long beginNanos, long endNanos) {
         List<Runnable> actions = List.of(
                 this::updateRandomMetadata,
@@ -65,7 +65,7 @@ final class MembershipWorkload {
         }
     }
 
-    /** Someone is told of a run, which may be gone by now. */
+    /** Introduces a node to another one, which may have terminated by now. */
     private void introduceRandomNode() {
         SwimNode node = pickRandomNode();
         pickRandomNode();
@@ -76,7 +76,10 @@ final class MembershipWorkload {
         }
     }
 
-    /** The cluster decides that a run is out, whether it still runs or not: each of the others hears so some time. */
+    /**
+     * Simulates the cluster removing a node, which may still be running. Each other node is notified after a random
+     * delay.
+     */
     private void removeRandomNode() {
         SwimNode removed = pickRandomNode();
         cluster.invariants.markRemoved(removed.id);
@@ -108,14 +111,20 @@ final class MembershipWorkload {
         }
     }
 
-    /** Who is out itself has no say any more: two that remove each other would be two clusters. */
+    /**
+     * Applies a removal on one node, unless that node has itself been removed. Two nodes that removed each other would
+     * be two clusters.
+     */
     private void removeAt(SwimNode node, SwimNode removed) {
         if (!cluster.invariants.isRemoved(node.id)) {
             node.execute(node.swim.remove(cluster.network.nowNanos(), removed.id));
         }
     }
 
-    /** When the node gets to it: later if it is paused, never if it has ended. */
+    /**
+     * Runs the action on the node after a delay. It runs later if the node is paused, and never if the node has
+     * terminated.
+     */
     private void scheduleOnNode(SwimNode node, long delayNanos, Runnable action) {
         if (node.isRunning) {
             cluster.network.scheduleTimer(node.name, delayNanos, action);

@@ -14,23 +14,31 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * The faults under which nobody who is well may be declared unreachable anywhere: up to a tenth of all messages lost,
- * delays so short that a probe through a helper ends in time, duplicates, late replays, any one link or direction cut at a
- * time, and nodes that crash, restart or are paused, as long as one helper that is well is left beside both ends of a cut.
+ * Defines and generates the faults under which no healthy node may be declared unreachable. They are up to 10% message
+ * loss, delays short enough for an indirect probe to finish, duplicates, late replays, one cut link or direction at a
+ * time, and nodes that crash, restart or pause. During a cut, at least one healthy node must remain besides its two
+ * ends.
  */
 final class MildFaults {
     static final double MAX_LOSS = 0.1;
-    /** Four ways, as a probe through a helper takes, fit between the timeout of a direct probe and the end of a period. */
+    /**
+     * The four hops of an indirect probe must fit between the direct probe's timeout and the end of the protocol
+     * period.
+     */
     static final long MAX_DELAY_NANOS = 100 * SwimCluster.MILLISECOND;
 
     private static final long MAX_JITTER_NANOS = 50 * SwimCluster.MILLISECOND;
     private static final int MAX_FAULTS_PER_KIND = 3;
-    /** So long after a pause its node may still be declared unreachable for what it missed. */
+    /**
+     * The time after a pause during which the node may still be declared unreachable because of the probes it missed.
+     */
     static final long RECOVERY_NANOS = 30 * SwimCluster.SECOND;
 
     private MildFaults() {}
 
-    /** Whether every fault of {@code plan} is mild in a cluster of {@code nodeCount}. */
+    /**
+     * Returns whether all faults of the plan are mild, individually and in combination, in a cluster of the given size.
+     */
     static boolean isMildPlan(FaultPlan plan, int nodeCount) {
         List<Fault> faults = plan.faults();
         return faults.stream().allMatch(MildFaults::isMild)
@@ -63,7 +71,10 @@ final class MildFaults {
                         && partition.right().size() == 1);
     }
 
-    /** While a link is cut no other is, and at least three nodes are well: the two at its ends and one that helps. */
+    /**
+     * Returns whether the cut at {@code index} overlaps no other cut and leaves at least three healthy nodes: its two
+     * ends and a helper for indirect probes.
+     */
     private static boolean leavesIndirectPath(int index, List<Fault> faults, int nodeCount) {
         Fault cut = faults.get(index);
         int faultyNodes = 0;
@@ -82,7 +93,10 @@ final class MildFaults {
         return nodeCount - faultyNodes >= 3;
     }
 
-    /** A plan of mild faults; what would not be mild together is left out. */
+    /**
+     * Generates a random plan of mild faults. A fault is skipped if it would not be mild in combination with the
+     * others.
+     */
     static FaultPlan randomPlan(long seed, List<String> names, long durationNanos) {
         SplittableRandom random = new SplittableRandom(seed);
         List<Fault> faults = new ArrayList<>();

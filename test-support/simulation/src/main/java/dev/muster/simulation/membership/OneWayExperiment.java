@@ -4,8 +4,8 @@ import dev.muster.simulation.NetworkCut;
 import java.util.List;
 
 /**
- * Every single link of small clusters cut for a minute, once in both directions and once in each. Nobody may be declared
- * unreachable by anyone, and a node at one end of the link has to report it.
+ * Cuts each link of several small clusters for a minute, once in each direction and once in both. No node may be
+ * declared unreachable, and a node at one end must report the broken link.
  */
 final class OneWayExperiment {
     private static final List<Integer> SIZES = List.of(3, 5, 8);

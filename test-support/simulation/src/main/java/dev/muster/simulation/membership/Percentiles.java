@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Durations, and the three numbers that are told of them. */
+/** Collects durations and computes their percentiles. */
 final class Percentiles {
     private final List<Long> samplesNanos = new ArrayList<>();
 
@@ -20,7 +20,7 @@ final class Percentiles {
         return samplesNanos.size();
     }
 
-    /** The nearest-rank percentile in seconds; NaN without samples. */
+    /** Returns the nearest-rank percentile in seconds, or NaN if there are no samples. */
     double percentileSeconds(double percent) {
         if (samplesNanos.isEmpty()) {
             return Double.NaN;

@@ -18,11 +18,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * How nodes must behave, seen from outside: what they send, whom they accuse on what grounds, and how long they wait. What
- * is looked at here costs memory for each piece of news, so it is for random runs and not for large experiments.
+ * Checks from the outside that nodes follow the SWIM and Lifeguard rules: what they send, when they suspect a node, and
+ * how long a suspicion lasts. It keeps state for every gossip update, so it is used in random runs but not in large
+ * experiments.
  */
 final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserver {
-    /** With fewer helpers a probe cannot tell that everything is silent. */
+    /** With fewer helpers for indirect probes, a node cannot tell a failed target from its own isolation. */
     private static final int MIN_HELPERS = 2;
 
     private static final int PING_HISTORY_SIZE = 16;
@@ -34,28 +35,34 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
     private final Map<SwimNode, NodeHistory> histories = new HashMap<>();
     private final Set<List<Object>> accusations = new HashSet<>();
     private final Set<List<Object>> unreachableVerdicts = new HashSet<>();
-    /** In a quiet network: a suspecting node whose helpers answer is not to blame. */
+    /** True while the network has no faults. A node whose helpers reply must then not worsen its local health. */
     boolean isNetworkHealthy;
 
-    /** What was seen of one run. */
+    /** The observations about one node. */
     private static final class NodeHistory {
         final Map<MemberState, Integer> transmissions = new HashMap<>();
         final Map<NodeId, Deque<Long>> pingTimesNanos = new HashMap<>();
         final Map<NodeId, ObservedSuspicion> suspicions = new HashMap<>();
-        /** The others that are not held for gone, after each change, where an input makes several. */
+        /**
+         * The other nodes that are alive or suspect. Updated after each change, because one input can cause several
+         * changes.
+         */
         final Set<NodeId> reachable = new HashSet<>();
 
         final List<NodeId> probed = new ArrayList<>();
         long lastReceivedNanos;
         long verdicts;
-        /** How many others there were, at least, when it was last asked to do something. */
+        /** A lower bound on the number of reachable nodes at the time of the node's last input. */
         int minReachableOthers;
 
         int currentReachableOthers;
         long changedNanos;
     }
 
-    /** With the number of confirmations that make it the least: fewer than usual once the others are suspects themselves. */
+    /**
+     * A suspicion that a node currently holds. {@code expectedConfirmations} is the number of confirmations that
+     * reduces the timeout to its minimum. It is lower than usual when the other nodes are suspects themselves.
+     */
     private record ObservedSuspicion(
             long incarnation, long sinceNanos, long minTimeoutNanos, int expectedConfirmations) {
         ObservedSuspicion withMaxExpectedConfirmations(int confirmations) {
@@ -64,7 +71,7 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
         }
     }
 
-    /** Looks at {@code cluster}, which never has more than {@code maxNodes} nodes at once. */
+    /** Creates a checker for a cluster that never has more than {@code maxNodes} nodes at a time. */
     ProtocolConformanceChecker(SwimCluster cluster, SwimSettings settings, int maxNodes) {
         this.cluster = cluster;
         this.settings = settings;
@@ -79,7 +86,7 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
         historyOf(node).lastReceivedNanos = cluster.network.nowNanos();
     }
 
-    // ---- what is sent
+    // ---- sent packets
 
     void onPacketSent(SwimNode from, NodeId to, Packet packet) {
         NodeHistory history = historyOf(from);
@@ -107,19 +114,22 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
         return message instanceof SwimMessage.WitnessRequest request ? request.target() : new NodeId("nobody", 1, 1);
     }
 
-    /** Such facts ride along whatever their count is. */
+    /**
+     * Returns whether the update is about the sender, the recipient or the probe target. Such updates are piggybacked
+     * regardless of their transmit count.
+     */
     private static boolean isAlwaysPiggybacked(NodeId subject, NodeId from, NodeId to, NodeId target) {
         return subject.equals(from) || subject.contactPoint().equals(to.contactPoint()) || subject.equals(target);
     }
 
-    /** One node sends one piece of news {@code ceil(lambda * ceil(ln(n + 1)))} times at most (SWIM section 4.1). */
+    /** Checks that a node sends each update at most {@code ceil(lambda * ceil(ln(n + 1)))} times (SWIM section 4.1). */
     private void checkRetransmitLimit(SwimNode from, NodeHistory history, MemberState state) {
         double max = Math.ceil(settings.gossip().retransmits() * Math.ceil(Math.log(maxNodes + 1.0)));
         int sent = history.transmissions.merge(state, 1, Integer::sum);
         SwimInvariants.require(sent <= max, () -> from + " sent " + state + " " + sent + " times");
     }
 
-    /** A ping tells a suspect that it is one (Lifeguard section IV.C). */
+    /** Checks that a ping to a suspect includes the suspicion (Lifeguard section IV.C). */
     private void checkPingCarriesSuspicion(SwimNode from, NodeHistory history, NodeId to, Packet packet) {
         ObservedSuspicion suspicion = history.suspicions.get(to);
         boolean isOld = suspicion != null && suspicion.sinceNanos < cluster.network.nowNanos();
@@ -135,7 +145,7 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
         }
     }
 
-    // ---- what is believed
+    // ---- member state changes
 
     @Override
     public void onMemberChanged(SwimNode observer, Optional<MemberState> before, MemberState after) {
@@ -162,7 +172,10 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
         }
     }
 
-    /** An input has done all it does before what it changed is seen: how many others it began with is not known exactly. */
+    /**
+     * Updates the lower bound on the number of reachable nodes. The exact number before an input is unknown, because
+     * changes are observed only after the whole input has been processed.
+     */
     private void updateReachableCount(SwimNode observer, NodeHistory history) {
         int now = observer.swim.reachableCount();
         boolean isSameInstant = history.changedNanos == cluster.network.nowNanos();
@@ -206,7 +219,10 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
         }
     }
 
-    /** Whoever has heard nobody since it asked accuses nobody; in a quiet network no suspecting node is to blame. */
+    /**
+     * Checks that a node does not suspect another if it has received nothing at all since its ping, and that it does
+     * not worsen its local health while the network is healthy.
+     */
     private void checkSuspicionIsJustified(SwimNode observer, NodeHistory history, MemberState after) {
         long asked = findProbeStartNanos(history, after.node());
         long helpers = observer.aliveMembers().size() - 1L;
@@ -220,7 +236,10 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
                         + " did not reply, although its helpers are healthy: " + observer.swim.localHealth());
     }
 
-    /** When the question was asked that ended just now: a probe takes one period to nine, as this node's health is. */
+    /**
+     * Returns the send time of the ping whose probe has just ended. A probe takes one to nine protocol periods,
+     * depending on local health.
+     */
     private long findProbeStartNanos(NodeHistory history, NodeId target) {
         long now = cluster.network.nowNanos();
         long period = settings.probe().interval().toNanos();
@@ -230,7 +249,10 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
                 .orElse(Long.MIN_VALUE);
     }
 
-    /** A suspicion lasts as long as Lifeguard's formula says, however many others mark the node unreachable. */
+    /**
+     * Checks that some node actually reached this verdict, and that a node's own verdict comes no earlier than
+     * Lifeguard's suspicion timeout.
+     */
     private void checkUnreachableVerdict(SwimNode observer, NodeHistory history, MemberState after) {
         List<Object> verdict = List.of(after.node(), after.incarnation());
         boolean isOwn = observer.swim.count(SwimCounter.CONVICTIONS) > history.verdicts;
@@ -256,7 +278,7 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
         }
     }
 
-    /** Lifeguard section IV.B. */
+    /** Computes the suspicion timeout as in Lifeguard section IV.B. */
     private long suspicionTimeoutNanos(ObservedSuspicion suspicion, int confirmations) {
         if (suspicion.expectedConfirmations == 0) {
             return suspicion.minTimeoutNanos;
@@ -267,16 +289,17 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
         return (long) Math.max(min, max - (max - min) * fraction);
     }
 
-    // ---- the order of probes
+    // ---- probe order
 
-    /** Forgets which probes were seen. */
+    /** Discards the recorded probes. */
     void resetProbeOrder() {
         histories.values().forEach(history -> history.probed.clear());
     }
 
     /**
-     * Looks at the probes since {@link #resetProbeOrder}, in a quiet cluster all of whose nodes are alive: at most {@code 2m - 1}
-     * probes lie between two of one node, and not every node goes round in the same order again (SWIM section 4.3).
+     * Checks the probes since {@link #resetProbeOrder}, in a cluster without faults whose nodes are all alive. With m
+     * other nodes, two probes of the same target must be at most {@code 2m - 1} probes apart, and at least one node
+     * must reshuffle its order (SWIM section 4.3).
      */
     void checkProbeOrder(List<SwimNode> nodes) {
         int others = nodes.size() - 1;

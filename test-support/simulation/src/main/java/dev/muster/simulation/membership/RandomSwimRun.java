@@ -20,12 +20,12 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * One random run: a cluster that forms and works under faults, and then, when these have ended, has to come to rest, to
- * find a crash and to take the crashed node back, each within a bound. Everything depends on the seed, the size, the
- * length and the plan alone.
+ * One SWIM simulation with random faults. A cluster forms and runs under faults. After they end, it must converge,
+ * detect a crash and readmit the restarted node, each within a time limit. The run depends only on the seed, the size,
+ * the duration and the fault plan.
  *
  * <pre>
- *   faults and workload | all converge | quiet rounds | one crashes, all find it | it restarts, all converge
+ *   faults and workload | convergence | quiet rounds | crash and detection | restart and convergence
  * </pre>
  */
 final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
@@ -33,21 +33,21 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
     private static final long STARTUP_NANOS = 10 * SwimCluster.SECOND;
 
     /**
-     * What came of a run.
+     * The result of a run.
      *
-     * @param seed replays it, with the next three
-     * @param nodes how many there were
-     * @param minutes how long faults could happen, in virtual time
-     * @param plan which did
-     * @param isMild whether nobody who was well could be declared unreachable
-     * @param nodeHours virtual time of all nodes together
-     * @param events messages handled and timers fired
-     * @param packets messages handled
-     * @param traceHash over all that happened
-     * @param convergenceNanos from the end of the faults until all believed the same
-     * @param detectionNanos from the crash in a quiet cluster until all others had found it
-     * @param coverage which rare things happened
-     * @param violation what was broken, and when
+     * @param seed replays the run, together with {@code nodes}, {@code minutes} and {@code plan}
+     * @param nodes the number of nodes
+     * @param minutes the length of the fault period in virtual time
+     * @param plan the injected faults
+     * @param isMild whether the faults were mild, so that no healthy node was allowed to be declared unreachable
+     * @param nodeHours the virtual time multiplied by the number of nodes
+     * @param events the number of messages and timers handled
+     * @param packets the number of messages handled
+     * @param traceHash a hash of all events
+     * @param convergenceNanos the time from the end of the faults until all nodes agreed
+     * @param detectionNanos the time from the crash in the quiet cluster until all other nodes had detected it
+     * @param coverage the counts of rare events
+     * @param violation the violation and its time, or empty if the run passed
      */
     record Result(
             long seed,
@@ -63,7 +63,7 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
             long detectionNanos,
             CoverageCounters coverage,
             Optional<String> violation) {
-        /** What replays it, beside the plan. */
+        /** Returns the parameters that replay this run, apart from the fault plan. */
         String describe() {
             return "seed " + seed + ", " + nodes + " nodes, " + minutes + " minutes";
         }
@@ -113,18 +113,18 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
         cluster.addObserver(conformanceChecker);
     }
 
-    /** Runs with all rules; see {@link #run(long, int, int, Optional, Set)}. */
+    /** Runs with all SWIM rules enabled; see {@link #run(long, int, int, Optional, Set)}. */
     static Result run(long seed, int nodes, int minutes, Optional<FaultPlan> plan) {
         return run(seed, nodes, minutes, plan, EnumSet.allOf(SwimRule.class));
     }
 
     /**
-     * Runs to the end or to the first violation.
+     * Runs all phases, or until the first violation.
      *
-     * @param nodes at least 2, or 0 to draw it
-     * @param minutes at least 1
-     * @param plan empty to draw it
-     * @throws IllegalArgumentException if the plan names a node that there is not, or wants what cannot be simulated
+     * @param nodes at least 2, or 0 for a random number
+     * @param minutes the length of the fault period, at least 1
+     * @param plan the faults to inject, or empty for random faults
+     * @throws IllegalArgumentException if the plan names an unknown node or contains a fault that cannot be simulated
      */
     static Result run(long seed, int nodes, int minutes, Optional<FaultPlan> plan, Set<SwimRule> rules) {
         if (nodes == 1 || nodes < 0 || minutes < 1) {
@@ -134,7 +134,10 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
         return new RandomSwimRun(seed, nodes, minutes, plan, rules).execute();
     }
 
-    /** The names of the nodes in the run of {@code seed}; their number as in {@link #run(long, int, int, Optional, Set)}. */
+    /**
+     * Returns the names of the nodes in the run of {@code seed}. If {@code nodes} is 0, the seed determines their
+     * number.
+     */
     static List<String> nodeNames(long seed, int nodes) {
         return randomNodeNames(createRandom(seed), nodes);
     }
@@ -150,7 +153,7 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
                 .toList();
     }
 
-    /** The smallest plan found under which the run of {@code failed} still breaks something. */
+    /** Returns the smallest fault plan found with which the failed run still violates an invariant. */
     static Shrinking.Result shrink(Result failed, int maxAttempts) {
         return Shrinking.of(
                 failed.plan(),
@@ -209,7 +212,7 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
         return minutes * 60L * SwimCluster.SECOND;
     }
 
-    /** Lets one crash last for ever. */
+    /** Randomly makes at most one crash permanent, in clusters of more than three nodes. */
     private FaultPlan maybeMakeCrashPermanent(FaultPlan drawn) {
         List<Fault> faults = new ArrayList<>(drawn.faults());
         for (int at = 0; at < faults.size(); at++) {
@@ -261,7 +264,7 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
         }
     }
 
-    /** A run that hears that it is out stops, and its node starts again. */
+    /** Stops a node that has learned of its removal, and then starts a new one at its address. */
     private void restartExpelledNode(SwimNode expelled) {
         long now = cluster.network.nowNanos();
         restarting++;
@@ -284,7 +287,10 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
         return (long) (periods * PROTOCOL_PERIOD_NANOS);
     }
 
-    /** The probe under way, and then nine periods and one less each time until the worst local health is the best. */
+    /**
+     * Returns the time that local health needs to go from worst to best: the probe in progress, and then probes of nine
+     * periods, eight periods, and so on.
+     */
     private long maxHealthRecoveryNanos() {
         return periodsNanos(9 + 9 * 10 / 2.0);
     }
@@ -294,15 +300,16 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
                 (settings.suspicion().least().toNanos() * settings.suspicion().factor());
     }
 
-    /** As long as one node passes a piece of news on, twice: for an accusation and its refutation. */
+    /** Returns twice the time for which a node retransmits an update, to cover a suspicion and its refutation. */
     private long maxDisseminationNanos() {
         double sends = Math.ceil(settings.gossip().retransmits() * Math.ceil(Math.log(nodeCount + 1.0)));
         return (long) (2 * sends * settings.gossip().interval().toNanos());
     }
 
     /**
-     * The bound on convergence: local health recovers, unreachable nodes are probed in every eighth round, a suspicion that
-     * is left ends, two exchanges find what gossip missed, and that spreads.
+     * Returns the time limit for convergence. Local health must recover, unreachable nodes are probed only in every
+     * eighth round, a remaining suspicion must expire, two anti-entropy exchanges must repair what gossip missed, and
+     * the result must spread.
      */
     private long maxConvergenceNanos() {
         return maxHealthRecoveryNanos()
@@ -313,8 +320,8 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
     }
 
     /**
-     * The bound on detection in a quiet cluster: the target's next turn (SWIM section 4.3), the verdict, the witnesses'
-     * verdict, the least suspicion and the news of it.
+     * Returns the time limit for detecting a crash in a quiet cluster. It covers the wait for the target's next probe
+     * (SWIM section 4.3), that probe, the witnesses' probes, the minimum suspicion timeout, and dissemination.
      */
     private long maxDetectionNanos() {
         return periodsNanos(2.0 * nodeCount - 1 + 2)
@@ -344,7 +351,10 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
                                 node.swim.digest() == running.get(0).swim.digest());
     }
 
-    /** Quiet rounds: all trust their timing again, and probes go round in ever new orders. */
+    /**
+     * Runs without faults until every node's local health has recovered, and then sometimes checks that the probe order
+     * is reshuffled.
+     */
     private void runQuietPhase() {
         int running = cluster.runningNodes().size();
         long deadline =
@@ -361,7 +371,11 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
         conformanceChecker.checkProbeOrder(cluster.runningNodes());
     }
 
-    /** One crashes in the quiet cluster; all others find it in time and accuse nobody else. Who is left alone accuses nobody. */
+    /**
+     * Crashes one node in the quiet cluster, checks that all others detect it in time without false positives, and
+     * restarts it. Returns the detection time in nanoseconds. Returns 0 without a crash if fewer than three nodes are
+     * running, because a node that is left alone suspects no other node.
+     */
     private long crashAndRestartOneNode() {
         List<SwimNode> running = cluster.runningNodes();
         if (running.size() < 3) {

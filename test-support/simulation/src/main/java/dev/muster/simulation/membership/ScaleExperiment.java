@@ -5,8 +5,9 @@ import dev.muster.membership.swim.Status;
 import java.util.List;
 
 /**
- * The load of a node and the speed of news in clusters of 10 to 10 000. A minute of quiet, in which messages and bytes of
- * each node are counted, anti-entropy apart; then one node crashes, and the news of it is followed to the last node.
+ * Measures the load per node and the dissemination time in clusters of 10 to 10,000 nodes. It counts packets and bytes
+ * during one minute without faults, with anti-entropy counted separately. It then crashes one node and measures the
+ * time until the last node has learned of it.
  */
 final class ScaleExperiment {
     private static final List<Integer> SIZES = List.of(10, 100, 1_000, 10_000);
@@ -103,7 +104,10 @@ final class ScaleExperiment {
                     name + ": the update must reach all nodes within 2 (log4 n + 2) gossip ticks");
         }
 
-        /** Gossip to three others a tick multiplies those who know by up to four; twice that, and two ticks more. */
+        /**
+         * Each gossip tick reaches three more nodes per informed node, which multiplies their number by up to four. The
+         * limit adds two ticks to that ideal time and doubles the sum.
+         */
         private long disseminationBoundNanos() {
             return (long) (2 * (Math.log(size) / Math.log(4) + 2) * 200 * SwimCluster.MILLISECOND);
         }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * Twenty nodes, of which one stands still again and again and loses three in ten of all messages for two minutes; then it is well, or
- * leaves. Nobody else may be removed, and all must be well afterwards, with the sick one or without it.
+ * Runs twenty nodes, one of which stalls repeatedly and loses 30% of its messages for two minutes before it recovers or
+ * leaves. No other node may be removed, and the cluster must recover with or without the sick node.
  */
 final class SickNodeExperiment {
     private static final int SEEDS = 100;

@@ -15,9 +15,11 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 
 /**
- * {@code muster sim}: random runs and experiments from the command line. Figures are printed one a line, as a name and a
- * number. A broken invariant, or an experiment that misses what it must reach, ends with code 1 and the line that runs it
- * again; a wrong option with code 2.
+ * The {@code muster sim} command, which runs random simulations and experiments. It prints one measurement per line, as
+ * a name and a number.
+ *
+ * <p>It exits with code 1 if an invariant is violated or an experiment misses its target. After a violation, it prints
+ * the command that replays the run. It exits with code 2 if an option is invalid.
  */
 public final class Sim {
     private static final PrintStream OUT = System.out;
@@ -27,7 +29,7 @@ public final class Sim {
 
     private Sim() {}
 
-    /** Runs what {@code args} say and ends the JVM with the code. */
+    /** Runs the simulation selected by {@code args} and exits the JVM with the resulting code. */
     public static void main(String[] args) {
         System.exit(run(args));
     }
@@ -53,7 +55,10 @@ public final class Sim {
         return exitCode;
     }
 
-    /** The given plan, before anything runs: every seed must have all the nodes that it names, and be able to do it. */
+    /**
+     * Checks, before anything runs, that the given fault plan can be simulated and that every seed has all the nodes
+     * that it names.
+     */
     static void validateFaultPlan(SimOptions options) {
         if (options.faults().isEmpty()) {
             return;
@@ -77,7 +82,7 @@ public final class Sim {
         }
     }
 
-    /** What this process has used, on all cores. */
+    /** Returns the CPU time that this process has used on all cores. */
     private static double cpuSeconds() {
         return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime() / 1e9;
     }

@@ -11,7 +11,10 @@ import java.util.Optional;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** What was asked for on the command line. A number that was not given is 0, but the first seed is 1. */
+/**
+ * The command-line options of {@code muster sim}. A numeric option that was not given is 0, except for the first seed,
+ * which defaults to 1.
+ */
 final class SimOptions {
     static final String USAGE = """
             usage: muster sim membership|formation [--nodes N] [--seeds N] [--seed FIRST] [--minutes M] [--plan FILE]
@@ -33,16 +36,16 @@ final class SimOptions {
     private Optional<String> experiment = Optional.empty();
 
     /**
-     * A plan and where it stands.
+     * A fault plan that was read from a file.
      *
-     * @param file as it was given
-     * @param faults what is in it
+     * @param file the path as it was given on the command line
+     * @param faults the parsed plan
      */
     record PlanFile(String file, FaultPlan faults) {
         /**
-         * Reads the file.
+         * Reads and parses a plan file.
          *
-         * @throws IllegalArgumentException if it cannot be read, or a line of it is no fault
+         * @throws IllegalArgumentException if the file cannot be read or contains a line that is not a valid fault
          */
         static PlanFile read(String file) {
             try {
@@ -58,9 +61,9 @@ final class SimOptions {
     private SimOptions() {}
 
     /**
-     * Reads the arguments; of an option that is given twice the last counts.
+     * Parses the arguments. If an option is given twice, the last value wins.
      *
-     * @throws IllegalArgumentException if they are wrong; says how
+     * @throws IllegalArgumentException if the arguments are invalid
      */
     static SimOptions parse(String... args) {
         SimOptions options = CommandLineParser.parse(new SimOptions(), args);
@@ -104,7 +107,7 @@ final class SimOptions {
         return subject;
     }
 
-    /** How many nodes; 0 lets each seed draw. */
+    /** Returns the number of nodes, or 0 if each seed chooses a random number. */
     int nodes() {
         return nodes;
     }
@@ -113,27 +116,30 @@ final class SimOptions {
         return firstSeed;
     }
 
-    /** Of virtual time in which faults happen. */
+    /** Returns the length of the fault period in virtual minutes, or 0 if it was not given. */
     int minutes() {
         return minutes;
     }
 
-    /** What to find out, instead of random runs. */
+    /** Returns the experiment to run instead of random simulations, if one was selected. */
     Optional<Experiment> experiment() {
         return experiment.map(name -> Experiment.byName(subject, name));
     }
 
-    /** How many seeds, or {@code defaultSeeds} when nothing was said. */
+    /** Returns the number of seeds, or {@code defaultSeeds} if {@code --seeds} was not given. */
     int seedsOr(int defaultSeeds) {
         return seeds == 0 ? defaultSeeds : seeds;
     }
 
-    /** The faults that were given. */
+    /** Returns the fault plan given with {@code --plan}, if any. */
     Optional<FaultPlan> faults() {
         return plan.map(PlanFile::faults);
     }
 
-    /** The options beside the seeds, as they were given, for the line that runs a seed again. */
+    /**
+     * Returns the {@code --nodes}, {@code --minutes} and {@code --plan} options that were given, for the command that
+     * replays a seed.
+     */
     String replayArguments() {
         return (nodes == 0 ? "" : " --nodes " + nodes)
                 + (minutes == 0 ? "" : " --minutes " + minutes)
@@ -147,7 +153,7 @@ final class SimOptions {
                 return number;
             }
         } catch (NumberFormatException notANumber) {
-            // said below, as for a number out of range
+            // Reported below, with the same message as a number out of range.
         }
         throw new IllegalArgumentException(
                 option + " must be a whole number between " + min + " and " + max + ", was " + value);

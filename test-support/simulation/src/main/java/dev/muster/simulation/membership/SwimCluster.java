@@ -25,15 +25,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of {@link Swim} machines on a {@link VirtualNetwork}: real packets through the real codec, and the invariants
- * looked at with each belief that changes. A seed replays a run.
+ * A cluster of {@link Swim} state machines on a {@link VirtualNetwork}. Packets go through the production codec, and
+ * the invariants are checked on every member state change. A seed replays a run.
  */
 final class SwimCluster {
     static final int PORT = 7355;
     static final long MILLISECOND = 1_000_000;
     static final long SECOND = 1_000 * MILLISECOND;
 
-    /** Coverage marks: a suite of random runs that never hits one of them tests less than it seems to. */
+    /** The rare events that a suite of random runs must trigger at least once to have the intended coverage. */
     static final String[] COVERAGE_EVENTS = {
         "refuted",
         "indirect-ack",
@@ -60,10 +60,10 @@ final class SwimCluster {
     private final SplittableRandom uids;
     private final SplittableRandom skews;
     private long startCount;
-    /** How far apart the wall clocks of two runs may be. */
+    /** The maximum difference between the wall clocks of two nodes. */
     long maxClockSkewMillis;
 
-    /** Hears of each belief that changes anywhere. */
+    /** Observes every member state change on every node. */
     @FunctionalInterface
     interface MemberStateObserver {
         void onMemberChanged(SwimNode observingNode, Optional<MemberState> before, MemberState after);
@@ -80,12 +80,12 @@ final class SwimCluster {
         network.setFaults(localNetworkFaults());
     }
 
-    /** A local network: 0.2 to 0.5 ms each way. */
+    /** Returns the link behavior of a local network, with a one-way delay of 0.2 to 0.5 ms. */
     static LinkFaults localNetworkFaults() {
         return LinkFaults.quiet().withDelay(Delay.between(200_000, 500_000));
     }
 
-    /** A cluster of {@code count} nodes that all know each other since the beginning. */
+    /** Creates a cluster of {@code count} nodes, in which every node has all the others as members from the start. */
     static SwimCluster createFormed(long seed, int count, SwimSettings settings, Set<SwimRule> rules) {
         SwimCluster cluster = new SwimCluster(seed, settings, rules);
         for (int number = 0; number < count; number++) {
@@ -117,7 +117,7 @@ final class SwimCluster {
         observers.add(memberStateObserver);
     }
 
-    /** Starts a node, or a new run of it at the same address. */
+    /** Starts a node with a new uid, which replaces any previous node at the same address. */
     SwimNode start(String name) {
         long uid = uids.nextLong() | 1;
         NodeId id = new NodeId(name, PORT, uid);
@@ -144,13 +144,13 @@ final class SwimCluster {
         return node;
     }
 
-    /** Ends a node without a word. */
+    /** Terminates a node without notifying its peers. */
     void crash(String name) {
         network.crash(name);
         node(name).isRunning = false;
     }
 
-    /** Lets {@code name} look for the nodes called {@code contacts}. */
+    /** Gives a node the contact points through which it joins. */
     void join(String name, List<String> contacts) {
         SwimNode node = node(name);
         node.execute(node.swim.setContactPoints(
@@ -168,13 +168,13 @@ final class SwimCluster {
         return node;
     }
 
-    /** The machine of a run, which may have ended. */
+    /** Returns the node with this id, even if it has terminated, or null if it never existed. */
     @Nullable
     SwimNode find(NodeId id) {
         return nodesById.get(id);
     }
 
-    /** All nodes in the order of their names, running or not. */
+    /** Returns the latest node at each address, running or not, sorted by name. */
     List<SwimNode> nodes() {
         return List.copyOf(nodes.values());
     }
@@ -183,7 +183,7 @@ final class SwimCluster {
         return nodes.values().stream().filter(node -> node.isRunning).toList();
     }
 
-    /** How many runs there have been. */
+    /** Returns how many nodes have been started, including restarts. */
     int startedNodeCount() {
         return nodesById.size();
     }
@@ -192,14 +192,17 @@ final class SwimCluster {
         return List.copyOf(nodes.keySet());
     }
 
-    /** Whether every running node believes exactly the running nodes to be alive. */
+    /** Returns whether every running node sees exactly the running nodes as alive. */
     boolean isConverged() {
         List<NodeId> alive =
                 runningNodes().stream().map(node -> node.id).sorted().toList();
         return runningNodes().stream().allMatch(node -> node.aliveMembers().equals(alive));
     }
 
-    /** Runs until {@link #isConverged}, looking every 100 ms; false when it is not within {@code limitNanos}. */
+    /**
+     * Runs until {@link #isConverged} is true, checking every 100 ms. Returns false if that takes longer than
+     * {@code limitNanos}.
+     */
     boolean runUntilConverged(long limitNanos) {
         long deadline = network.nowNanos() + limitNanos;
         while (!isConverged()) {
@@ -227,7 +230,7 @@ final class SwimCluster {
                 .sum();
     }
 
-    /** Notes which rare things happened. */
+    /** Increments the coverage counter of each rare event that occurred in this run. */
     void recordCoverage(CoverageCounters coverage) {
         incrementIfPositive(coverage, "refuted", sumCounter(SwimCounter.REFUTATIONS));
         incrementIfPositive(coverage, "indirect-ack", sumCounter(SwimCounter.PROBES_ANSWERED_INDIRECTLY));
@@ -249,7 +252,7 @@ final class SwimCluster {
         }
     }
 
-    /** What each running node believes of every one, for a person. */
+    /** Describes the status that each running node holds for every node, for failure messages. */
     String describeViews() {
         StringBuilder text = new StringBuilder();
         for (SwimNode node : runningNodes()) {

@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must hold at every instant of every run, and, where a run promises it, that nobody is wrongly declared unreachable.
- * A broken one ends the run with {@link InvariantViolationException}.
+ * Checks the invariants that must hold throughout every SWIM simulation. If the run enables it, it also checks that no
+ * healthy node is declared unreachable. A violation ends the run with {@link InvariantViolationException}.
  */
 final class SwimInvariants implements SwimCluster.MemberStateObserver {
     private static final long MAX_TICK_DELAY_NANOS = 10 * SwimCluster.SECOND;
@@ -33,10 +33,10 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
     final Set<List<String>> linksReported = new HashSet<>();
     final Set<String> exemptHosts = new TreeSet<>();
     final List<String> falsePositives = new ArrayList<>();
-    /** Looks at what the nodes say, when a run asks for it. */
+    /** The additional checks of protocol behavior, or null if the run does not enable them. */
     @Nullable
     ProtocolConformanceChecker conformanceChecker;
-    /** Told of a run that has heard that it is out. */
+    /** Called when a node learns that it has been removed. */
     Consumer<SwimNode> expulsionListener = node -> {};
 
     boolean forbidsFalsePositives;
@@ -50,7 +50,10 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
         this.cluster = cluster;
     }
 
-    /** The cluster is told that {@code node} is gone, so that others may hold it for removed. */
+    /**
+     * Records that the cluster has decided to remove the node, so that others may mark it removed even while it is
+     * running.
+     */
     void markRemoved(NodeId node) {
         removedNodes.add(node);
     }
@@ -91,7 +94,10 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
         }
     }
 
-    /** Incarnations never fall, and at one incarnation no accusation is taken back: beliefs move up a semilattice. */
+    /**
+     * Checks that member states only move up the semilattice: the incarnation never decreases, and a suspicion is never
+     * withdrawn within one incarnation.
+     */
     private static void checkStateIsMonotonic(SwimNode observer, MemberState before, MemberState after) {
         require(
                 after.incarnation() >= before.incarnation(),
@@ -101,14 +107,19 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
                 () -> observer + " replaced " + before + " with " + after + ", which does not supersede it");
     }
 
-    /** Nobody learns first of a node that it is accused: an accusation needs someone who knew it. */
+    /**
+     * Checks that the first state of a previously unknown node is alive. Suspicions about unknown nodes must be
+     * ignored.
+     */
     private static void checkFirstStateIsAlive(SwimNode observer, MemberState after) {
         require(
                 after.status() == Status.ALIVE,
                 () -> observer + " accepted " + after + " as the first state of an unknown node");
     }
 
-    /** Only a node itself raises its incarnation, says that it leaves, and describes itself. */
+    /**
+     * Checks that only a node itself raises its incarnation, announces that it is leaving, and changes its metadata.
+     */
     private void checkStateOriginatesFromOwner(SwimNode observer, MemberState after) {
         SwimNode owner = cluster.find(after.node());
         if (owner == null) {
@@ -150,7 +161,10 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
         }
     }
 
-    /** What was believed of an incarnation while it was not well may still come to those who were not well themselves. */
+    /**
+     * Returns whether the verdict was first seen while its subject was exempt. Such a verdict stays exempt, because it
+     * can reach nodes that were themselves faulty much later.
+     */
     private boolean isExempt(SwimNode owner, MemberState after) {
         List<Object> verdict = List.of(after.node(), after.incarnation());
         if (exemptHosts.contains(owner.name)) {
@@ -178,7 +192,6 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
         }
     }
 
-    /** A packet has reached {@code node}. */
     void onPacketReceived(SwimNode node) {
         if (conformanceChecker != null) {
             conformanceChecker.onPacketReceived(node);
@@ -204,7 +217,10 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
         expulsionListener.accept(observer);
     }
 
-    /** After each event at a node: what it holds stays in proportion to the cluster, whatever it was told. */
+    /**
+     * Checks after each input that the node's collections stay proportional to the cluster size, and that its next tick
+     * is not too far away.
+     */
     void checkResourceBounds(SwimNode node) {
         CollectionSizes sizes = node.swim.collectionSizes();
         int nodeCount = cluster.startedNodeCount();

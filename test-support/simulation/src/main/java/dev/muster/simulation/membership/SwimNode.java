@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** One machine in a {@link SwimCluster}: does what the actor does in a real node. */
+/**
+ * One node of a {@link SwimCluster}. It executes the outputs of its state machine, as the actor does in a real node.
+ */
 final class SwimNode implements SwimOutput.Handler {
     final String name;
     final int startNumber;
@@ -45,7 +47,7 @@ final class SwimNode implements SwimOutput.Handler {
         scheduleNextTick();
     }
 
-    /** Sets the timer to when the machine wants it, unless it is set so. */
+    /** Sets the timer to the state machine's next tick, unless it is already set to that time. */
     void scheduleNextTick() {
         long next = swim.nextTickNanos();
         VirtualTimer pendingTimer = timer;
@@ -64,7 +66,7 @@ final class SwimNode implements SwimOutput.Handler {
         execute(swim.tick(cluster.network.nowNanos()));
     }
 
-    /** Whom this node believes to be alive, itself included, sorted. */
+    /** Returns the sorted nodes that this node sees as alive, including itself. */
     List<NodeId> aliveMembers() {
         return swim.memberStates().stream()
                 .filter(state -> state.status() == Status.ALIVE)

@@ -6,16 +6,19 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** The protocols that are compared. Each is the same machine with other rules. */
+/** The protocols that the experiments compare. Each is the same state machine with different rules and settings. */
 enum SwimVariant {
-    /** SWIM with the suspicion time of the Lifeguard paper's baseline (alpha 5, beta 1), as memberlist runs it. */
+    /** SWIM as memberlist runs it, with the suspicion timeout of the Lifeguard paper's baseline (alpha 5, beta 1). */
     SWIM,
     /** Lifeguard as published (alpha 5, beta 6). */
     LIFEGUARD,
-    /** What a Muster node runs. */
+    /** The protocol that a Muster node runs. */
     MUSTER;
 
-    /** memberlist's limit of 4 ceil(log10(n + 1)) is 12 at 128 nodes; with natural logarithms that is 2.4. */
+    /**
+     * At 128 nodes, memberlist's retransmit limit of 4 ceil(log10(n + 1)) is 12. Muster uses the natural logarithm, so
+     * the same limit needs a factor of 2.4.
+     */
     private static final double MEMBERLIST_RETRANSMITS = 2.4;
 
     SwimSettings settings() {

@@ -1,4 +1,7 @@
-/** Whole clusters of the real SWIM machine in virtual time: experiments with figures, invariants under random faults. */
+/**
+ * Simulates whole clusters of the production SWIM state machine in virtual time. It contains the {@code muster sim}
+ * command, experiments that measure the protocol, and random runs that check its invariants.
+ */
 @NullMarked
 package dev.muster.simulation.membership;
 

@@ -23,7 +23,7 @@ class DowningSimulationTest {
     private static final int MAX_SEEDS = 400;
     private static final int GENTLE_SEEDS = 20;
     private static final int STILLBORN_SEEDS = 20;
-    /** Rules that are seldom missed, each with a seed after which it soon is. */
+    /** Rules whose absence rarely causes a violation, each with a start seed from which one is found quickly. */
     private static final Map<DowningRule, Long> RARE = Map.of(
             DowningRule.LEASE_FROM_SENDING,
             206L,
@@ -73,7 +73,7 @@ class DowningSimulationTest {
                 .hasValueSatisfying(broken -> assertThat(broken).contains("was removed together with"));
     }
 
-    /** These two keep members that are well: without them nobody acts in two places. */
+    /** These two rules only prevent the removal of healthy members. Disabling them does not give a shard two owners. */
     @ParameterizedTest
     @EnumSource(
             value = DowningRule.class,
@@ -89,7 +89,7 @@ class DowningSimulationTest {
         assertThat(seed).as("seeds until it does").isLessThanOrEqualTo(GENTLE_SEEDS);
     }
 
-    /** Of five, only two are left to confirm that the others are silent. */
+    /** In the cluster of five, only two other nodes are left to confirm a suspicion. */
     @Test
     void three_survivors_remove_two_silent_members_about_as_fast_as_four_do() {
         assertThat(HostLossRun.medianSeconds(5, 2, 15)).isLessThan(HostLossRun.medianSeconds(6, 2, 15) + 2);
@@ -130,7 +130,7 @@ class DowningSimulationTest {
         assertThat(seed).as("seeds until it breaks").isLessThan(first + MAX_SEEDS);
     }
 
-    /** The others take longer; {@code ./muster sim downing --experiment explore} has all. */
+    /** The other scenarios take longer; {@code ./muster sim downing --experiment explore} runs them all. */
     @ParameterizedTest
     @ValueSource(strings = {"partitions-of-3", "one-way-cuts-of-3"})
     void no_ordering_of_two_disturbances_of_three_nodes_gives_a_shard_two_owners(String name) {

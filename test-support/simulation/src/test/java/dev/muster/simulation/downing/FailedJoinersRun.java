@@ -17,10 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/**
- * A cluster that others join in numbers, and end before they are up: their processes alone, or their hosts, too. Whoever was a member
- * before has to stay one.
- */
+/** Simulates many nodes that join a cluster and crash before they are up. Every initial member must remain a member. */
 final class FailedJoinersRun {
     private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
     private static final long ROUND_NANOS = 20 * SECOND;
@@ -64,7 +61,9 @@ final class FailedJoinersRun {
         }
     }
 
-    /** One member is slow to see who joins, so that nobody is up before it does. */
+    /**
+     * Pauses one member while the nodes join, which prevents convergence, so that no joiner becomes up in that time.
+     */
     private FaultPlan randomStalls(SplittableRandom random) {
         List<Fault> stalls = new ArrayList<>();
         for (int round = 1; round < ROUNDS; round++) {
@@ -85,7 +84,7 @@ final class FailedJoinersRun {
                 });
     }
 
-    /** What was broken, if anything was. */
+    /** Runs one seed and returns the violation, if there was one. */
     static Optional<String> run(long seed, Set<DowningRule> disabledRules) {
         FailedJoinersRun run = new FailedJoinersRun(seed, disabledRules);
         return run.world.catchViolation(run::execute);

@@ -17,12 +17,12 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * A cluster in which nobody has to go. Either it is parted again and again, each time for less than the stable period; or a link is cut,
- * and a firewall refuses connections for the far end, which is well. Whoever is removed all the same was removed for nothing.
+ * Simulates faults that must not cause any removal. Either the cluster is partitioned repeatedly, each time for less
+ * than the stable period, or one link is cut and a firewall refuses connections to the healthy node at its other end.
  */
 final class HarmlessFaultsRun {
     private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
-    /** So long that a link which is cut again does not count as one that flaps. */
+    /** Long enough that a link that is cut again does not count as flapping. */
     private static final long CUT_INTERVAL_NANOS = 15 * SECOND;
 
     private static final int CUTS = 3;
@@ -35,7 +35,7 @@ final class HarmlessFaultsRun {
 
     private HarmlessFaultsRun() {}
 
-    /** What was broken, if anything was. */
+    /** Runs one seed and returns the violation, if there was one. */
     static Optional<String> run(long seed, Set<DowningRule> disabledRules) {
         SplittableRandom random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 11);
         int nodes = random.nextInt(3, 8);

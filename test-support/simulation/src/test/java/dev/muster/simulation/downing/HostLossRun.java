@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
-/** Some hosts are lost at once, so that nobody answers for their nodes. Failure detection is what real nodes have. */
+/**
+ * Simulates the simultaneous loss of several hosts, so that connections to their nodes time out. The nodes use the
+ * production failure detector.
+ */
 final class HostLossRun {
     private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
     private static final long QUIET_NANOS = 20 * SECOND;
@@ -18,7 +21,10 @@ final class HostLossRun {
 
     private HostLossRun() {}
 
-    /** How many seconds pass until the others have removed {@code lostHosts} of {@code nodes}; the median of so many seeds. */
+    /**
+     * Returns the median time, over the given number of seeds, until the survivors have removed the nodes on the lost
+     * hosts.
+     */
     static double medianSeconds(int nodes, int lostHosts, int seeds) {
         return IntStream.range(0, seeds)
                 .mapToDouble(seed -> secondsUntilRemoved(seed, nodes, lostHosts))

@@ -14,8 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How many entities a node brings into memory in a second, by their first answers; and how long a cluster that has just
- * formed takes until an entity of every shard has answered, which is what the coordinator needs to give all shards a host.
+ * The {@code activation} case. Mode {@code fresh} measures how many entities a node activates per second, counted by
+ * their first replies. Mode {@code cold} measures the time until one entity in every shard of a newly formed cluster
+ * has replied, which is the time the coordinator needs to allocate all shards.
  */
 public final class ActivationBenchmark {
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
@@ -41,7 +42,6 @@ public final class ActivationBenchmark {
                 .toList();
     }
 
-    /** Measures both. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         ActivationBenchmark benchmark = new ActivationBenchmark(options, sheet);
         BenchCluster.describeMachineAndPekko(sheet);
@@ -98,7 +98,10 @@ public final class ActivationBenchmark {
         }
     }
 
-    /** Each round is a cluster of its own. The first round of all is thrown away: it reads the jars into memory. */
+    /**
+     * Starts a new cluster for each round. The first round is discarded because it loads the JAR files into the page
+     * cache.
+     */
     private void measureColdStart(int nodes) throws IOException, InterruptedException {
         for (int round = -1; round < rounds; round++) {
             sheet.reportProgress("cold start of " + nodes + ", round " + round);

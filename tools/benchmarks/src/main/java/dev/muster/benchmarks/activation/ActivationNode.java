@@ -18,14 +18,17 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A node that touches entities which nobody has touched before. */
+/**
+ * The child JVM of the {@code activation} and {@code startup} cases. It activates new entities by sending each one a
+ * request.
+ */
 public final class ActivationNode {
     private static final int MAX_IN_FLIGHT = 256;
     private static final long REPLY_TIMEOUT_SECONDS = 100;
 
     private ActivationNode() {}
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> commands(NamedValues.parse(arguments[0])));
     }
@@ -60,7 +63,10 @@ public final class ActivationNode {
                         .toList());
     }
 
-    /** Touches all of {@code ids}, so many at once, and says how long it took until the last had answered. */
+    /**
+     * Asks all {@code ids}, with at most {@code MAX_IN_FLIGHT} requests in flight, and returns the elapsed time, the
+     * rate and the CPU time per entity.
+     */
     private static NamedValues activateEntities(SubjectNode subject, List<String> ids) throws InterruptedException {
         Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();

@@ -1,4 +1,4 @@
-/** How fast entities come into memory, and how soon a new cluster answers from every shard. */
+/** Measures the entity activation rate, and the time until a new cluster replies from every shard. */
 @NullMarked
 package dev.muster.benchmarks.activation;
 

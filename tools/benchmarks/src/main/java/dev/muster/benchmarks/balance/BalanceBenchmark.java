@@ -12,15 +12,16 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * Clusters of made-up addresses grow node by node and shrink again. After each change: how much the fullest node has above the
- * mean, and how many shards changed hands for each that had to. No node is started.
+ * The {@code balance} case. Simulated clusters grow one node at a time and then shrink again. After each change it
+ * records the shard count of the fullest node relative to the mean, and the number of moved shards relative to the
+ * minimum necessary. No real node is started.
  */
 public final class BalanceBenchmark {
     private static final int CLUSTERS = 40;
     private static final List<String> SUBJECTS = List.of("muster", "least-shard", "ring-10");
     private static final List<Integer> REPORTED_SIZES = List.of(3, 5, 10, 20, 50);
     private static final int TIMED_RUNS = 10;
-    /** The first tables are slower than any that follow. */
+    /** The first computations are discarded because they are slower than all later ones. */
     private static final int WARM_UPS = 3;
 
     private final ResultSheet sheet;
@@ -35,7 +36,6 @@ public final class BalanceBenchmark {
         this.maxNodes = maxNodes;
     }
 
-    /** Measures what is chosen. */
     public static void run(BenchOptions options, ResultSheet sheet) {
         sheet.setColumnOrder(SUBJECTS);
         List<String> modes = options.choices("modes", Defaults.always("placement"), List.of("placement", "table"));
@@ -47,7 +47,9 @@ public final class BalanceBenchmark {
         }
     }
 
-    /** How long Muster's coordinator computes where all shards belong, which it does when members have changed. */
+    /**
+     * Times the computation of the placement table, which Muster's coordinator repeats after every membership change.
+     */
     private static void timePlacementComputation(BenchOptions options, ResultSheet sheet) {
         int shards = options.intValue("shards", Defaults.always("256"), 4096);
         for (int nodes : options.intValues("nodes", new Defaults("50,200", "10"), 1000)) {
@@ -65,7 +67,7 @@ public final class BalanceBenchmark {
         }
     }
 
-    /** Measures all placings on the same clusters. */
+    /** Measures all placement strategies on the same clusters. */
     private static void comparePlacements(BenchOptions options, ResultSheet sheet) {
         int clusters = options.intValue("rounds", new Defaults(Integer.toString(CLUSTERS), "4"), 1000);
         List<Integer> nodes = options.intValues("nodes", new Defaults("3,50", "3,10"), 200);

@@ -27,8 +27,9 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Pekko's own least-shard strategy, the class itself, told of members that are not there. As its coordinator does, it is asked
- * for a node for one shard at a time, and after a change for shards to move, until it names none.
+ * Drives Pekko's actual {@code LeastShardAllocationStrategy} with simulated members. Like Pekko's coordinator, it
+ * allocates one shard at a time and, after a membership change, rebalances until the strategy returns no more shards to
+ * move.
  */
 final class LeastShardPlacementModel implements PlacementModel, AutoCloseable {
     private static final int REBALANCE_ABSOLUTE_LIMIT = 20;
@@ -131,7 +132,7 @@ final class LeastShardPlacementModel implements PlacementModel, AutoCloseable {
         return future.value().get().get();
     }
 
-    /** The strategy in a cluster of all hosts. */
+    /** Pekko's strategy, with a cluster state in which every simulated node is Up. */
     private final class Strategy extends LeastShardAllocationStrategy {
         Strategy() {
             super(REBALANCE_ABSOLUTE_LIMIT, REBALANCE_RELATIVE_LIMIT);

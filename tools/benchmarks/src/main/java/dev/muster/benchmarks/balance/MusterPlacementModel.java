@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * Muster's placement, asked as Pekko's coordinator asks it: after a change for the shards that have to move, then for a node for each
- * shard that has none, one at a time.
+ * Drives Muster's placement the way Pekko's coordinator does: after a membership change it requests the shards that
+ * must move, then allocates each unassigned shard in turn.
  */
 final class MusterPlacementModel implements PlacementModel {
     private final int shards;

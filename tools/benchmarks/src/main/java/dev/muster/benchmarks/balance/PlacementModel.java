@@ -2,17 +2,18 @@ package dev.muster.benchmarks.balance;
 
 import java.util.List;
 
-/** A way to place shards on nodes that come and go one at a time. It may remember what it did before. */
+/**
+ * A shard placement strategy in a simulated cluster whose nodes join and leave one at a time. Implementations may
+ * depend on earlier placements.
+ */
 interface PlacementModel {
     /** Places all shards on these nodes. */
     void initialize(List<String> nodes);
 
-    /** One more node. */
     void addNode(String node);
 
-    /** One node less. */
     void removeNode(String node);
 
-    /** The node of each shard. */
+    /** Returns the node that owns each shard, indexed by shard number. */
     List<String> shardOwners();
 }

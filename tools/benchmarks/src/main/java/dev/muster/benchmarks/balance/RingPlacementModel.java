@@ -6,8 +6,8 @@ import java.util.stream.IntStream;
 import org.apache.pekko.routing.ConsistentHash;
 
 /**
- * A ring without a bound and with ten virtual nodes for each node: what the consistent hashing strategy of the milestones of
- * Pekko 2.0 does, from the same class of Pekko's that it uses.
+ * A consistent-hash ring with ten virtual nodes per node and no load bound. It matches the consistent hashing strategy
+ * in the Pekko 2.0 milestones and uses the same Pekko class.
  */
 final class RingPlacementModel implements PlacementModel {
     private static final int VIRTUAL_NODES = 10;

@@ -5,11 +5,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
-/** Made-up clusters: half of them machines with addresses of their own, half of them ports of one machine. */
+/**
+ * Generates node addresses for simulated clusters. Even-numbered clusters have one IP address per node; odd-numbered
+ * clusters use consecutive ports on one host.
+ */
 final class SyntheticAddresses {
     private SyntheticAddresses() {}
 
-    /** The addresses of cluster {@code clusterNumber}, all different, the same in every run. */
+    /** Returns {@code count} distinct addresses. The result depends only on the arguments. */
     static List<String> generate(int clusterNumber, int count) {
         SplittableRandom random = new SplittableRandom(0x6164647265737365L + clusterNumber);
         if (clusterNumber % 2 == 1) {

@@ -1,4 +1,4 @@
-/** How evenly shards are placed, and what moves when nodes come and go. */
+/** Measures how evenly shards are placed, and how many move when nodes join and leave. */
 @NullMarked
 package dev.muster.benchmarks.balance;
 

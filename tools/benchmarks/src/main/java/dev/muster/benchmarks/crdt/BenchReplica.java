@@ -4,32 +4,37 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** The replicated data of one node, as both subjects offer it. Sets hold text. */
+/** The replicated data of one node, behind an interface that both Muster and Pekko implement. Sets contain strings. */
 interface BenchReplica {
-    /** Adds one to a counter each time it is run. Returns when the write is taken or under way; see {@link #awaitLocalWrites}. */
+    /**
+     * Returns a task that increments the counter by one. The write may still be in flight when the task returns; see
+     * {@link #awaitLocalWrites}.
+     */
     Runnable counterIncrementer(String counterName);
 
-    /** Adds to a set, in the same way. */
+    /** Returns a function that adds an element to the set. The write may still be in flight when it returns. */
     Consumer<String> setAdder(String setName);
 
-    /** Returns when all writes so far are in this node's own data. */
+    /** Blocks until all previous writes have been applied to the local replica. */
     void awaitLocalWrites();
 
-    /** Adds many elements to a set in the way that is fastest for this subject. */
+    /** Adds the elements to the set in the fastest way that this subject offers. */
     void addAll(String setName, List<String> elements);
 
-    /** The set as this node sees it now. */
+    /** Returns a predicate that tests whether an element is in the local replica of the set. */
     Predicate<String> membershipTest(String setName);
 
-    /** The size of the set as this node sees it now. */
+    /** Returns the size of the set in the local replica. */
     int setSize(String setName);
 
-    /** The value of a counter as this node sees it now. */
+    /** Returns the value of the counter in the local replica. */
     long counterValue(String counterName);
 
-    /** Whether this node sees a value in each of so many counters, named by {@link CrdtTestData#counterName}. */
+    /**
+     * Returns whether the local replica has the first {@code count} counters named by {@link CrdtTestData#counterName}.
+     */
     boolean hasCounters(int count);
 
-    /** What an element takes in memory in the form in which this subject keeps it. */
+    /** Returns the heap size of one element in this subject's representation. */
     int heapBytesPerElement();
 }

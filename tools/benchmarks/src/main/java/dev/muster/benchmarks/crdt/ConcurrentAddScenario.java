@@ -5,10 +5,10 @@ import dev.muster.benchmarks.process.NamedValues;
 import java.io.IOException;
 
 /**
- * Five nodes add to one set at the same time, {@link #BATCH} elements twice a second each: what all of them send for each byte of an element
- * that another gets. One is the least there could be.
+ * Scenario B10: five nodes add to one set concurrently, each {@link #BATCH} elements twice per second. Measures the
+ * bytes sent by all nodes divided by the element bytes that have to reach other nodes, so the ideal result is 1.
  *
- * @param seconds how long they do
+ * @param seconds how long the nodes write
  */
 record ConcurrentAddScenario(int seconds) implements CrdtScenario {
     private static final int NODES = 5;

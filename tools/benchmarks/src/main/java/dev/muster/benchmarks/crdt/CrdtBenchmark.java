@@ -11,7 +11,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Muster's replicated data beside Pekko's Distributed Data, as it comes and tuned, case by case and in turn. */
+/**
+ * The {@code crdt} case. Runs each selected scenario against Muster's replicated data and against Pekko Distributed
+ * Data, with default and with tuned settings.
+ */
 public final class CrdtBenchmark {
     private static final List<String> CASES = List.of("B1", "B2", "B3", "B4", "B5", "B6", "B7", "B10", "B11");
     private static final int MAX_SIZE = 10_000_000;
@@ -24,7 +27,7 @@ public final class CrdtBenchmark {
         this.cases = options.choices("case", new Defaults(String.join(",", CASES), "B1,B3"), CASES);
     }
 
-    /** Runs the chosen cases, each as often as there are rounds. */
+    /** Runs each selected scenario once per round and subject. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         CrdtBenchmark benchmark = new CrdtBenchmark(options);
         List<String> labels = options.choices(
@@ -47,7 +50,7 @@ public final class CrdtBenchmark {
         }
     }
 
-    /** In the order of their numbers. Some are measured together, on the same nodes. */
+    /** Returns the scenarios in numerical order. Some are combined so that they share a cluster. */
     private Map<String, CrdtScenario> selectedScenarios() {
         List<Integer> sizes =
                 options.intValues("elements", new Defaults("1000,10000,100000,1000000", "1000"), MAX_SIZE);

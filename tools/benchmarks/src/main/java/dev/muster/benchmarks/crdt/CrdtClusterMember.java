@@ -19,8 +19,11 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.remote.RemoteActorRefProvider;
 import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 
-/** One member of a cluster, the same on both sides: a system whose replication is counted, and which can be cut off from others. */
-@SuppressWarnings("deprecation") // Pekko keeps the commands that cut links for its own tests only
+/**
+ * An actor system that is a cluster member, set up identically for all subjects. It counts its replication traffic and
+ * can be partitioned from other members.
+ */
+@SuppressWarnings("deprecation") // Pekko deprecates its link throttling commands outside its own tests
 final class CrdtClusterMember {
     private static final Config SETTINGS = ConfigFactory.parseString("""
             pekko.actor.provider = cluster
@@ -52,7 +55,7 @@ final class CrdtClusterMember {
         return system;
     }
 
-    /** What every node can be told. */
+    /** Returns the commands that all nodes of this case support. */
     ChildCommandServer commands() {
         return new ChildCommandServer()
                 .on("address", request -> NamedValues.empty().with("address", cluster.selfAddress()))
@@ -68,7 +71,10 @@ final class CrdtClusterMember {
                 .on("bytes", request -> NamedValues.empty().with("bytes", ReplicationTrafficMeter.totalBytesSent()));
     }
 
-    /** Joins through a member, itself if it is the first, and returns when so many are up. */
+    /**
+     * Joins through {@code seed}, which is this node itself if it forms the cluster, and waits until the expected
+     * number of members is Up.
+     */
     private NamedValues join(String seed, int expectedMembers) {
         cluster.join(AddressFromURIString.parse(seed));
         if (!pollUntil(JOIN_TIMEOUT, () -> countUpMembers() >= expectedMembers)) {
@@ -84,7 +90,7 @@ final class CrdtClusterMember {
                 .count();
     }
 
-    /** What passes between these two, in either direction; neither notices at once. */
+    /** Blocks or restores the traffic to and from the peer. Neither node notices the change immediately. */
     private NamedValues setLinkMode(String peerAddress, ThrottlerTransportAdapter.ThrottleMode mode) {
         Address address = AddressFromURIString.parse(peerAddress);
         ExtendedActorSystem classic = (ExtendedActorSystem) Adapter.toClassic(system);
@@ -95,7 +101,7 @@ final class CrdtClusterMember {
         return NamedValues.empty();
     }
 
-    /** Looks a thousand times a second; returns whether it came true in time. */
+    /** Polls the condition every millisecond and returns whether it became true before the timeout. */
     static boolean pollUntil(Duration timeout, BooleanSupplier condition) {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (!condition.getAsBoolean()) {

@@ -3,12 +3,12 @@ package dev.muster.benchmarks.crdt;
 import dev.muster.benchmarks.measure.ResultSheet;
 import java.io.IOException;
 
-/** Something that is measured of one subject at a time. */
+/** A measurement of the {@code crdt} case, run for one subject at a time. */
 interface CrdtScenario {
     /**
-     * Measures it once, with nodes of its own.
+     * Starts its own nodes, measures once and adds the results to the sheet.
      *
-     * @throws IllegalStateException if the subject could not do it
+     * @throws IllegalStateException if the subject cannot complete the scenario
      */
     void run(CrdtSubject subject, ResultSheet sheet) throws IOException, InterruptedException;
 }

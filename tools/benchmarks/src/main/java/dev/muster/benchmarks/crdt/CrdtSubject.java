@@ -8,14 +8,14 @@ import java.util.Locale;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** What is compared. */
-@SuppressWarnings("ImmutableEnumChecker") // the functions have no state
+/** The systems that the {@code crdt} case compares. */
+@SuppressWarnings("ImmutableEnumChecker") // the factory functions are stateless
 enum CrdtSubject {
     /** Muster's replicated data, with its default settings. */
     MUSTER("", MusterReplica::of),
-    /** Pekko's Distributed Data as it comes. */
+    /** Pekko Distributed Data with its default settings. */
     PEKKO("", PekkoReplica::of),
-    /** The same, set to gossip twice as often and to send larger entries. */
+    /** Pekko Distributed Data with half the gossip interval and a larger maximum frame size. */
     TUNED(
             "pekko.cluster.distributed-data.gossip-interval = 1 s, pekko.remote.artery.advanced.maximum-frame-size = 64 MiB",
             PekkoReplica::of);
@@ -40,7 +40,7 @@ enum CrdtSubject {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** What differs from the defaults. */
+    /** Returns the settings that differ from the defaults, as HOCON. */
     String settings() {
         return settings;
     }

@@ -6,16 +6,20 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Writes a second that one node takes, without others: threads that add to one counter, and one that adds to sets.
+ * Scenario B1: the write throughput of a single node, with several threads incrementing one counter and with one thread
+ * adding to a set.
  *
- * @param sizes of the set, ascending
+ * @param threads the numbers of threads that increment the counter
+ * @param sizes the initial set sizes, ascending
  */
 record LocalWriteScenario(List<Integer> threads, List<Integer> sizes) implements CrdtScenario {
     private static final int WARM_UPS = 3;
     private static final int ROUND_MILLIS = 500;
-    /** How many elements are added at a time. */
+    /** The number of elements added in the timed part. */
     private static final int BATCH = 20_000;
-    /** Elements added to another set before, so that the code is compiled when it is measured. */
+    /**
+     * The number of elements first added to another set, so that the JIT has compiled the code before it is measured.
+     */
     private static final int WARM_UP_ELEMENTS = 400_000;
 
     @Override

@@ -6,11 +6,11 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Many counters on one node: how soon a second has them all, what both send while nothing changes, and what it takes to find the few
- * that changed while they were cut off from each other.
+ * Scenarios B5 and B6: one node holds many counters. Measures the time until a joining node has all of them, the idle
+ * traffic of both nodes, and the time and bytes needed to converge after a few counters changed during a partition.
  *
- * @param counts how many counters, ascending; each has a cluster of its own
- * @param idleSeconds how long nothing changes
+ * @param counts the numbers of counters, ascending; each gets a new cluster
+ * @param idleSeconds the duration of the idle traffic measurement
  */
 record ManyKeysScenario(List<Integer> counts, int idleSeconds) implements CrdtScenario {
     private static final int CHANGED_KEYS = 10;

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Muster's replicated data. Writes are done when the call returns. */
+/** Adapts Muster's replicated data to the benchmark. A write is applied locally by the time the call returns. */
 final class MusterReplica implements BenchReplica {
     private final Crdts crdts;
     private int seenCounters;
@@ -62,7 +62,7 @@ final class MusterReplica implements BenchReplica {
         return crdts.counters().get(counter).value();
     }
 
-    /** Looks at each counter until it is there, and not again. */
+    /** Resumes at the first counter that was still missing, so counters already found are not read again. */
     @Override
     public boolean hasCounters(int count) {
         while (seenCounters < count && counterValue(CrdtTestData.counterName(seenCounters)) != 0) {
@@ -71,7 +71,7 @@ final class MusterReplica implements BenchReplica {
         return seenCounters >= count;
     }
 
-    /** An array of bytes with its header, in steps of eight. */
+    /** Returns the size of a byte array including its header, rounded up to a multiple of 8. */
     @Override
     public int heapBytesPerElement() {
         return (16 + CrdtTestData.ELEMENT_BYTES + 7) / 8 * 8;

@@ -26,7 +26,10 @@ import org.apache.pekko.cluster.ddata.Replicator;
 import org.apache.pekko.cluster.ddata.SelfUniqueAddress;
 import org.apache.pekko.pattern.Patterns;
 
-/** Pekko's Distributed Data. Writes are told to its replicator, so many at a time; an actor counts the answers. */
+/**
+ * Adapts Pekko Distributed Data to the benchmark. Writes are sent to the replicator asynchronously, with a bounded
+ * number in flight, and an actor counts the acknowledgments.
+ */
 final class PekkoReplica implements BenchReplica {
     private static final int WINDOW = 1000;
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(60);
@@ -43,7 +46,10 @@ final class PekkoReplica implements BenchReplica {
         this.ackReceiver = Adapter.toClassic(system.systemActorOf(ackBehavior(), "clerk", Props.empty()));
     }
 
-    /** Takes the answers to writes. One that failed never gives its place back, so the run does not end well. */
+    /**
+     * Releases one permit per successful write. A failed write never releases its permit, so the run fails with a
+     * timeout.
+     */
     private Behavior<Object> ackBehavior() {
         return Behaviors.receiveMessage(answer -> {
             if (answer instanceof Replicator.UpdateSuccess<?>) {
@@ -92,7 +98,7 @@ final class PekkoReplica implements BenchReplica {
         }
     }
 
-    /** In one write. */
+    /** Adds all elements in a single update. */
     @Override
     public void addAll(String set, List<String> elements) {
         update(ORSetKey.<String>create(set), ORSet.create(), value -> {
@@ -122,7 +128,7 @@ final class PekkoReplica implements BenchReplica {
                 .longValue();
     }
 
-    /** The replicator tells the names of all its keys at once; asking for each would take longer than to replicate them. */
+    /** Fetches all key names in one request, because reading each key would take longer than replicating it. */
     @Override
     public boolean hasCounters(int count) {
         return ((Replicator.GetKeyIdsResult) askReplicator(Replicator.GetKeyIds$.MODULE$))
@@ -131,7 +137,7 @@ final class PekkoReplica implements BenchReplica {
                 >= count;
     }
 
-    /** A string and its array of bytes with their headers, in steps of eight. */
+    /** Returns the size of a string and its byte array including their headers, rounded up to a multiple of 8. */
     @Override
     public int heapBytesPerElement() {
         return 24 + (16 + CrdtTestData.ELEMENT_BYTES + 7) / 8 * 8;

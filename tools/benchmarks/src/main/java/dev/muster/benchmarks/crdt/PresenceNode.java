@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A node of Muster with people on it, in a JVM of its own. */
+/** The child JVM of the presence scenario: a Muster node that creates and observes presence sessions. */
 public final class PresenceNode {
     private static final String TIMED_TOPIC = "room";
     private static final String LARGE_TOPIC = "hall";
@@ -19,7 +19,7 @@ public final class PresenceNode {
 
     private final Crdts crdts;
 
-    /** Who is in the room, by what the subscription told. */
+    /** The keys whose joins the subscription has reported. */
     private final Set<String> joinedKeys = ConcurrentHashMap.newKeySet();
 
     private PresenceNode(Crdts crdts) {
@@ -29,7 +29,7 @@ public final class PresenceNode {
                         .forEach(change -> joinedKeys.add(change.entry().key())));
     }
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> {
             CrdtClusterMember member = new CrdtClusterMember(ConfigFactory.empty());
@@ -59,7 +59,7 @@ public final class PresenceNode {
         return NamedValues.empty();
     }
 
-    /** How long it takes to list the hall, once so many are there. */
+    /** Waits until the large topic has {@code count} sessions, then returns the median time to list it. */
     private NamedValues timeListing(int count, int timeoutSeconds) {
         Presence topic = crdts.presence(LARGE_TOPIC);
         if (!CrdtClusterMember.pollUntil(

@@ -7,10 +7,11 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Presence on three nodes, which only Muster has: how soon both others are told of who joins on one, and how long it takes to list a crowd.
+ * Scenario B11: presence on three nodes, which only Muster offers. Measures the time until a join on one node is
+ * visible on both others, and the time to list a large topic.
  *
- * @param seconds for how long people join while it is timed, {@link #PER_SECOND} a second
- * @param sessions how many are there when they are listed
+ * @param seconds the duration of the timed joins, at {@link #PER_SECOND} per second
+ * @param sessions the number of sessions in the topic that is listed
  */
 record PresenceScenario(int seconds, int sessions) implements CrdtScenario {
     private static final int NODES = 3;

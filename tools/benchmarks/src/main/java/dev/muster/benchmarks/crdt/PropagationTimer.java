@@ -9,16 +9,19 @@ import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** When numbered things were done on one node, or seen on another: instants of the machine's clock, which all processes share. */
+/**
+ * Records when numbered updates are made on one node and when they become visible on others. Timestamps come from
+ * {@code System.nanoTime()}, which all processes on the machine share.
+ */
 final class PropagationTimer {
-    /** The time of what was not seen. */
+    /** The timestamp of an update that never became visible. */
     private static final long NEVER = Long.MAX_VALUE;
 
     private static final String PARAM_NAME = "times";
 
     private PropagationTimer() {}
 
-    /** Does so many things at this pace and notes when each began. */
+    /** Runs the action {@code count} times at a fixed rate and returns the start time of each call. */
     static NamedValues runAtFixedRate(int count, int perSecond, Consumer<Integer> action) throws InterruptedException {
         long[] times = new long[count];
         long dueNanos = System.nanoTime();
@@ -32,9 +35,10 @@ final class PropagationTimer {
     }
 
     /**
-     * Looks for so many things until all were seen or the time is over, and notes when each was.
+     * Polls until all {@code count} updates are visible or the timeout expires, and returns the time at which each was
+     * first seen.
      *
-     * @param visibilitySnapshot looks at what is there now, once for all things
+     * @param visibilitySnapshot reads the current state once per poll and returns a test for each update index
      */
     static NamedValues awaitVisible(int count, Duration timeout, Supplier<IntPredicate> visibilitySnapshot) {
         long[] times = new long[count];
@@ -53,7 +57,10 @@ final class PropagationTimer {
         return encode(times);
     }
 
-    /** Milliseconds from each begin until the last node saw it; infinite for what some node did not see. */
+    /**
+     * Returns, for each update, the milliseconds from its start until the last node saw it, or infinity if some node
+     * never did.
+     */
     static double[] delaysMillis(NamedValues startTimes, List<NamedValues> visibleTimesByNode) {
         long[] begins = decode(startTimes);
         double[] delays = new double[begins.length];

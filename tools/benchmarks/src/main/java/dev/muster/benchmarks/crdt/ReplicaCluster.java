@@ -8,15 +8,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A cluster, each node in a JVM of its own. Closing it ends them. */
+/** A cluster for the {@code crdt} case, with one child JVM per node. Closing it terminates the JVMs. */
 final class ReplicaCluster implements AutoCloseable {
-    /** Longer than any command's own limit. */
+    /** Longer than the timeout of any individual command. */
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(6);
 
     private final List<BenchProcess> children = new ArrayList<>();
     private final List<String> addresses = new ArrayList<>();
 
-    /** Starts so many nodes, which are no members yet. */
+    /** Starts {@code count} nodes that have not joined a cluster yet. */
     static ReplicaCluster start(Class<?> mainClass, NamedValues params, int count)
             throws IOException, InterruptedException {
         ReplicaCluster cluster = new ReplicaCluster();
@@ -41,7 +41,9 @@ final class ReplicaCluster implements AutoCloseable {
         return start(ReplicaNode.class, NamedValues.empty().with("subject", subject.label()), count);
     }
 
-    /** Has the first {@code memberCount} nodes form a cluster, or the others of them join it. */
+    /**
+     * Joins the first {@code memberCount} nodes into one cluster, with node 0 as the seed, and waits until they are Up.
+     */
     ReplicaCluster join(int memberCount) throws IOException, InterruptedException {
         NamedValues request = NamedValues.empty().with("seed", addresses.get(0)).with("members", memberCount);
         BenchProcess.askAll(children.subList(0, memberCount), "join", request, COMMAND_TIMEOUT);
@@ -52,7 +54,7 @@ final class ReplicaCluster implements AutoCloseable {
         return children.get(nodeIndex).ask(command, request, COMMAND_TIMEOUT);
     }
 
-    /** Begins a command; {@link #awaitReply} waits for its end. */
+    /** Sends a command without waiting; {@link #awaitReply} waits for its result. */
     void sendCommand(int nodeIndex, String command, NamedValues request) throws IOException {
         children.get(nodeIndex).sendCommand(command, request);
     }
@@ -61,18 +63,18 @@ final class ReplicaCluster implements AutoCloseable {
         return children.get(nodeIndex).awaitReply(COMMAND_TIMEOUT);
     }
 
-    /** Has all nodes do something at the same time. */
+    /** Runs a command on all nodes concurrently and returns their results. */
     List<NamedValues> askAll(String command, NamedValues request) throws IOException, InterruptedException {
         return BenchProcess.askAll(children, command, request, COMMAND_TIMEOUT);
     }
 
-    /** Cuts the first two off from each other, or heals that: {@code cut} or {@code heal}. */
+    /** Partitions the first two nodes from each other ({@code cut}) or reconnects them ({@code heal}). */
     void sendLinkCommand(String command) throws IOException, InterruptedException {
         ask(0, command, NamedValues.empty().with("other", addresses.get(1)));
         ask(1, command, NamedValues.empty().with("other", addresses.get(0)));
     }
 
-    /** What all nodes have sent so far for their replicated data. */
+    /** Returns the replication bytes that all nodes together have sent so far. */
     double totalBytesSent() throws IOException, InterruptedException {
         double sum = 0;
         for (NamedValues sent : askAll("bytes", NamedValues.empty())) {

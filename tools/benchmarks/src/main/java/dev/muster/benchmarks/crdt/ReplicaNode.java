@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** One node of either subject, in a JVM of its own. */
+/** The child JVM of the {@code crdt} case: one Muster or Pekko node that writes and observes replicated data. */
 public final class ReplicaNode {
     private static final String SET = "set";
     private static final String COUNTER = "clicks";
@@ -23,7 +23,7 @@ public final class ReplicaNode {
         this.replica = replica;
     }
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() ->
                 commands(CrdtSubject.fromLabel(NamedValues.parse(arguments[0]).getString("subject"))));
@@ -59,7 +59,10 @@ public final class ReplicaNode {
                                 .with("element", node.replica.heapBytesPerElement()));
     }
 
-    /** Several threads add to one counter: how often a second, and the processor time that each takes this process, in nanoseconds. */
+    /**
+     * Increments one counter from several threads, and returns the increments per second and the process CPU time per
+     * increment in nanoseconds.
+     */
     private NamedValues measureIncrements(int threads, int millis) throws InterruptedException {
         long durationNanos = Duration.ofMillis(millis).toNanos();
         Runnable increment = replica.counterIncrementer(COUNTER);
@@ -88,7 +91,7 @@ public final class ReplicaNode {
                 .with("cpu", (double) (HostMachine.processCpuNanos() - cpuNanos) / done.sum());
     }
 
-    /** Adds to a set that is not looked at. */
+    /** Adds elements to a separate set that is never measured. */
     private NamedValues warmUpSetWrites(int count) {
         CrdtTestData.elements(0, count).forEach(replica.setAdder("practice"));
         replica.awaitLocalWrites();
@@ -111,7 +114,10 @@ public final class ReplicaNode {
         return NamedValues.empty();
     }
 
-    /** So many batches of new elements, so many a second. */
+    /**
+     * Adds {@code count} batches of new elements at {@code rate} batches per second, and returns the start time of each
+     * batch.
+     */
     private NamedValues addAtFixedRate(NamedValues request) throws InterruptedException {
         Consumer<String> adder = replica.setAdder(SET);
         int batch = request.getInt("batch");
@@ -131,7 +137,7 @@ public final class ReplicaNode {
         });
     }
 
-    /** Adds one to each of so many counters. */
+    /** Increments each of the first {@code count} counters by one. */
     private NamedValues incrementCounters(int count) {
         for (int number = 0; number < count; number++) {
             replica.counterIncrementer(CrdtTestData.counterName(number)).run();

@@ -4,18 +4,17 @@ import dev.muster.benchmarks.process.SentMessageInstrument;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts what this process sends for its replicated data: every message of either subject, whatever kind it is, with the headers of
- * Pekko's remoting. Pekko makes one for each connection.
+ * Counts the bytes that this process sends for replicated data: all replication messages of Muster or Pekko, including
+ * Pekko's remoting headers. Pekko creates one instance per connection, so the counter is static.
  */
 public final class ReplicationTrafficMeter extends SentMessageInstrument {
     private static final LongAdder BYTES = new LongAdder();
 
-    /** Bytes sent so far. */
     static long totalBytesSent() {
         return BYTES.sum();
     }
 
-    /** By package, so that a message that is added to a protocol counts, too. */
+    /** Matches by package, so that message types added to a protocol later are counted too. */
     static boolean isReplicationMessage(Object message) {
         String name = message.getClass().getName();
         return name.startsWith("dev.muster.crdt.") || name.startsWith("org.apache.pekko.cluster.ddata.");

@@ -5,9 +5,12 @@ import dev.muster.benchmarks.process.NamedValues;
 import java.io.IOException;
 import java.util.List;
 
-/** What an element of a set takes in the heap of a node that got it from another, beside the element itself. */
+/**
+ * Scenario B7: the heap overhead per set element, excluding the element itself, on a node that received the set by
+ * replication.
+ */
 record SetFootprintScenario(List<Integer> sizes) implements CrdtScenario {
-    /** Smaller sets do not outweigh what else comes and goes in a heap. */
+    /** For smaller sets, unrelated changes in heap usage would dominate the result. */
     static final int MIN_SET_SIZE = 1_000_000;
 
     private static final int TIMEOUT_SECONDS = 120;

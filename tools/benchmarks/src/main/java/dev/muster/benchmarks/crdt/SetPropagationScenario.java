@@ -8,21 +8,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One of three nodes adds to a set of some size: how soon both others see each element, and what that costs on the wire.
+ * Scenarios B2 and B3: one of three nodes adds to a prefilled set. Measures the time until each element is visible on
+ * both other nodes, and the bytes sent per addition.
  *
- * @param sizes of the set before, ascending
- * @param latencyLoad how the elements come whose way is timed
- * @param trafficLoad how those come whose cost is counted; slow and long enough for ten rounds of either side's anti-entropy
+ * @param sizes the initial set sizes, ascending
+ * @param latencyLoad the additions whose propagation is timed
+ * @param trafficLoad the additions whose traffic is counted; slow and long enough to span ten anti-entropy rounds of
+ *     either subject
  */
 record SetPropagationScenario(List<Integer> sizes, WriteRate latencyLoad, WriteRate trafficLoad)
         implements CrdtScenario {
     private static final int NODES = 3;
     private static final int FILL_TIMEOUT_SECONDS = 60;
     private static final int VISIBILITY_TIMEOUT_SECONDS = 20;
-    /** In which what was begun comes to its end. */
+    /** The time allowed for replication that is still in progress to finish. */
     private static final int SETTLE_MILLIS = 2500;
 
-    /** So many elements, so many a second; none if it is not wanted. */
+    /** The number of elements to add and their rate. {@link #NONE} skips the measurement. */
     record WriteRate(int count, int perSecond) {
         static final WriteRate NONE = new WriteRate(0, 1);
     }

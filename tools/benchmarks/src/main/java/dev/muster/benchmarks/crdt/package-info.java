@@ -1,4 +1,4 @@
-/** Muster's replicated data beside Pekko Distributed Data. */
+/** Compares Muster's replicated data with Pekko Distributed Data. */
 @NullMarked
 package dev.muster.benchmarks.crdt;
 

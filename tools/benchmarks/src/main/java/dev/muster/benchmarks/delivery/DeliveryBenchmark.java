@@ -13,8 +13,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Money moves from one entity to another: by two plain requests, by two that run once, and by a message that is stored with the first write. All ways
- * take turns in one JVM with one journal.
+ * The {@code delivery} case. Transfers money between entities in three ways: with two plain requests, with two requests
+ * that have idempotency keys, and with one request whose write includes an outbox message. All three alternate in one
+ * JVM with one journal.
  */
 public final class DeliveryBenchmark {
     private static final List<String> TRANSFER_METHODS = List.of("requests", "once", "sends");
@@ -22,7 +23,6 @@ public final class DeliveryBenchmark {
 
     private DeliveryBenchmark() {}
 
-    /** Measures all. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         int rounds = options.intValue("rounds", new Defaults("8", "2"), 1000);
         int warmUps = options.intValue("warm-ups", new Defaults("3", "1"), 1000);

@@ -15,14 +15,14 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster of one node, in which money moves. */
+/** The child JVM of the {@code delivery} case: a single-node cluster that transfers money between purses. */
 public final class DeliveryNode {
     private static final int MAX_IN_FLIGHT = 500;
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(60);
 
     private DeliveryNode() {}
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         NamedValues params = NamedValues.parse(arguments[0]);
         ChildCommandServer.serve(() -> {
@@ -34,7 +34,9 @@ public final class DeliveryNode {
         });
     }
 
-    /** Moves money so many times between purses; over when all of it has arrived. */
+    /**
+     * Runs {@code count} transfers between random purses. The clock stops when all outbox messages have been delivered.
+     */
     private static NamedValues runTransfers(Node node, NamedValues request) throws InterruptedException {
         int count = request.getInt("count");
         int purses = request.getInt("entities");

@@ -3,21 +3,21 @@ package dev.muster.benchmarks.delivery;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 
-/** Has money, and may have too little: what is owed counts, too. */
+/** An event-sourced entity that holds a balance in cents. The balance may become negative. */
 public final class Purse extends EventSourcedEntity<Purse, Long, Purse.Moved> {
-    /** Puts money in, or takes it. */
+    /** Deposits the amount, or withdraws it if it is negative. The reply is the new balance. */
     public record Move(long cents) implements Request<Purse, Long> {}
 
-    /** Takes money, and sends it to another purse. */
+    /** Withdraws the amount and sends it to another purse through the outbox. */
     public record Send(String purse, long cents) implements Request<Purse, Long> {}
 
-    /** Says how much there is. */
+    /** Returns the balance. */
     public record Count() implements Request<Purse, Long> {}
 
-    /** What happened. */
+    /** The event that records a change of the balance. */
     public record Moved(long cents) {}
 
-    /** An empty one. */
+    /** Creates a purse with a balance of zero. */
     public Purse() {
         super(0L);
         on(Count.class, count -> reply(state()));

@@ -1,4 +1,4 @@
-/** What it costs that money moves once. */
+/** Measures the cost of exactly-once transfers between entities. */
 @NullMarked
 package dev.muster.benchmarks.delivery;
 

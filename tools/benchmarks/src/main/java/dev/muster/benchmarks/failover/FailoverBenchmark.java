@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One node of a cluster is killed, paused or cut off, and the entities that lived there are asked through another node until each
- * has answered from its new home. Then the node is replaced, and once it has its share of entities the next one is hit.
+ * The {@code failover} case. One node of a cluster is killed, paused or partitioned, and its entities are polled from
+ * another node until each replies from its new owner. The node is then replaced, and the next fault is injected once
+ * the replacement hosts its share of the entities.
  */
 public final class FailoverBenchmark {
     private final ResultSheet sheet;
@@ -35,7 +36,7 @@ public final class FailoverBenchmark {
                 .toList());
     }
 
-    /** Hits nodes of one cluster of each contender, in turn. */
+    /** Starts one cluster per subject, size and fork, and injects the selected faults into it in sequence. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         FailoverBenchmark benchmark = new FailoverBenchmark(options, sheet);
         BenchCluster.describeMachineAndPekko(sheet);

@@ -15,23 +15,26 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.stream.IntStream;
 
-/** One cluster whose nodes are hit one after the other, and replaced. */
+/** A cluster whose nodes are failed and replaced one at a time. */
 final class FailoverCluster implements AutoCloseable {
     /**
-     * Code that has not run before has to run at once when a node dies. With the second compiler, several JVMs on a few processors would
-     * spend the time on compiling.
+     * A failover runs code that has never run before. With the C2 compiler enabled, several JVMs on a few processors
+     * would spend that time compiling.
      */
     static final List<String> JVM_FLAGS = List.of("-XX:TieredStopAtLevel=1", "-Xms128m", "-Xmx512m");
 
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(150);
-    /** Three or five nodes that start at once on few processors would make each other wait. */
+    /** Starting more nodes at once on a few processors would slow all of them down. */
     private static final int MAX_CONCURRENT_STARTS = 2;
 
-    /** Asks are under way when the node is hit. */
+    /** The delay before the fault, so that requests are already in flight when it is injected. */
     private static final Duration FAULT_DELAY = Duration.ofMillis(500);
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-    /** Longer than the coordinator waits between two looks for shards to move, which is two seconds here. */
+    /**
+     * The number of polls without a change. Together they exceed the coordinator's rebalance interval, which is two
+     * seconds here.
+     */
     private static final int STABLE_POLLS = 4;
 
     private static final int MAX_POLLS = 120;
@@ -47,7 +50,7 @@ final class FailoverCluster implements AutoCloseable {
         this.shards = shards;
     }
 
-    /** Starts a cluster of so many nodes, with an entity in each of so many shards. */
+    /** Starts a cluster with one entity in each shard and waits until the shards are balanced. */
     static FailoverCluster start(BuildVariant variant, int nodes, int shards) throws IOException, InterruptedException {
         FailoverSubject subject = FailoverSubject.fromLabel(variant.subject());
         BuildVariant kindVariant =
@@ -79,9 +82,9 @@ final class FailoverCluster implements AutoCloseable {
     }
 
     /**
-     * Hits a node, and waits until its entities have answered from elsewhere.
+     * Injects the fault into one node and waits until all of its entities have replied from other nodes.
      *
-     * @return for each phase when it was reached, in seconds since the fault, each entity or each other node
+     * @return for each phase, the seconds from the fault until each entity or each surviving node reached it
      */
     Map<String, double[]> measureFailover(FailoverFault fault) throws IOException, InterruptedException {
         int victim = chooseVictim(fault);
@@ -121,7 +124,10 @@ final class FailoverCluster implements AutoCloseable {
         return phases;
     }
 
-    /** Who is hit: the oldest node or the last of the others. */
+    /**
+     * Returns the index of the oldest node for {@code KILL_OLDEST}, and otherwise the highest index among the other
+     * nodes.
+     */
     private int chooseVictim(FailoverFault fault) throws IOException, InterruptedException {
         String oldest = cluster.child(0)
                 .ask("oldest", NamedValues.empty(), COMMAND_TIMEOUT)
@@ -141,7 +147,7 @@ final class FailoverCluster implements AutoCloseable {
         }
     }
 
-    /** Starts another node in the place of the one that was hit last, if any, and waits until that has its share. */
+    /** Replaces the node that failed last, if any, and waits until the replacement hosts its share of the entities. */
     void replaceFailedNode() throws IOException, InterruptedException {
         if (failedNode.isEmpty()) {
             return;

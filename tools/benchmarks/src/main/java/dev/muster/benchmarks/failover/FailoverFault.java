@@ -4,15 +4,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
-/** What happens to a node. */
+/** The faults that the {@code failover} case injects into a node. */
 enum FailoverFault {
-    /** Its process is killed. */
+    /** Kills the process. */
     KILL,
-    /** The same to the oldest node, which also says where shards live. */
+    /** Kills the oldest node, which runs the shard coordinator. */
     KILL_OLDEST,
-    /** It stands still. */
+    /** Suspends the process with SIGSTOP. */
     PAUSE,
-    /** Nobody hears it, and it hears nobody. */
+    /** Drops all packets to and from the node. */
     CUT;
 
     String label() {

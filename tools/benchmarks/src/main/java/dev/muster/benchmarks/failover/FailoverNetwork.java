@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
 
-/** Where the nodes of a cluster live: at addresses with the packet filter between them, where this machine has one. */
+/**
+ * Assigns addresses to the nodes of a cluster and partitions them with nftables. If nftables is unavailable, nodes use
+ * free loopback ports and cannot be partitioned.
+ */
 final class FailoverNetwork implements AutoCloseable {
     private final Optional<NftablesNetwork> network;
     private int nodeCount;
@@ -23,7 +26,6 @@ final class FailoverNetwork implements AutoCloseable {
                 NftablesNetwork.unavailable().isEmpty() ? Optional.of(NftablesNetwork.open()) : Optional.empty());
     }
 
-    /** The place of the next node. */
     NodeEndpoint allocateEndpoint() {
         String name = nodeName(nodeCount++);
         return network.map(filtered -> attach(filtered, name)).orElseGet(NodeEndpoint::freeLoopback);
@@ -38,12 +40,14 @@ final class FailoverNetwork implements AutoCloseable {
         }
     }
 
-    /** Cuts a node off from all others, both ways; does nothing where there is no packet filter. */
+    /**
+     * Drops all packets between this node and the others, in both directions. Does nothing if nftables is unavailable.
+     */
     void isolate(int nodeIndex) {
         setLinksOf(nodeIndex, LinkState.CLEAR.cut());
     }
 
-    /** Ends that. */
+    /** Restores the links between this node and the others. */
     void heal(int nodeIndex) {
         setLinksOf(nodeIndex, LinkState.CLEAR);
     }

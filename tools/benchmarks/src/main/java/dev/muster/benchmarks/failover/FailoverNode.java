@@ -21,7 +21,9 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.jspecify.annotations.Nullable;
 
-/** A node that may be hit, or asks the entities of one that is. */
+/**
+ * The child JVM of the {@code failover} case. It either suffers the fault or polls the entities of the node that does.
+ */
 public final class FailoverNode {
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
     private static final long LOCATE_TIMEOUT_SECONDS = 3;
@@ -41,7 +43,7 @@ public final class FailoverNode {
         removalObserver = MemberRemovalObserver.subscribe(subject.system());
     }
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> new FailoverNode(NamedValues.parse(arguments[0])).commands());
     }
@@ -87,7 +89,10 @@ public final class FailoverNode {
                 .collect(Collectors.joining(","));
     }
 
-    /** While shards move, Pekko loses some questions: who does not answer soon does not count. */
+    /**
+     * Returns the entities hosted by the process. Pekko drops some requests while shards move, so an entity that does
+     * not reply quickly is left out.
+     */
     private List<TargetEntity> entitiesInProcess(long pid) {
         List<CompletableFuture<Boolean>> isHosted = new ArrayList<>();
         entities.forEach(entity -> isHosted.add(entity.askProcessId()

@@ -5,13 +5,16 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
-/** Who is compared. */
+/** The systems that the {@code failover} case compares. */
 enum FailoverSubject {
     /** Muster with its defaults. */
     MUSTER(SubjectKind.MUSTER),
     /** Pekko with its defaults. */
     PEKKO(SubjectKind.TYPED),
-    /** Pekko with the least wait that its documentation recommends, which is for up to five nodes. */
+    /**
+     * Pekko with the shortest {@code stable-after} that its documentation recommends, which applies to clusters of up
+     * to five nodes.
+     */
     TUNED(SubjectKind.TYPED);
 
     private final SubjectKind kind;
@@ -36,7 +39,6 @@ enum FailoverSubject {
         return kind;
     }
 
-    /** What its JVMs are told. */
     List<String> jvmFlags() {
         return this == TUNED ? List.of("-Dpekko.cluster.split-brain-resolver.stable-after=7s") : List.of();
     }

@@ -14,13 +14,13 @@ import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.ClusterEvent.ClusterDomainEvent;
 import org.apache.pekko.cluster.Member;
 
-/** When this node learned what became of one member. Thread safe. */
+/** Records when this node sees one particular member become unreachable, downed and removed. Thread safe. */
 final class MemberRemovalObserver {
     private static final long TIMEOUT_SECONDS = 120;
 
     private volatile MemberTimestamps timestamps = new MemberTimestamps("nobody");
 
-    /** What was learned of the member at an address, and when. */
+    /** The times, from {@code System.nanoTime()}, of the events for the member at one address. */
     private record MemberTimestamps(
             String address,
             CompletableFuture<Long> detected,
@@ -33,7 +33,7 @@ final class MemberRemovalObserver {
 
     private MemberRemovalObserver() {}
 
-    /** Follows what the cluster of {@code system} tells. */
+    /** Creates an observer that is subscribed to the cluster events of {@code system}. */
     static MemberRemovalObserver subscribe(ActorSystem system) {
         MemberRemovalObserver removalObserver = new MemberRemovalObserver();
         Behavior<ClusterDomainEvent> behavior = Behaviors.receiveMessage(event -> {
@@ -52,12 +52,15 @@ final class MemberRemovalObserver {
         return removalObserver;
     }
 
-    /** From now on it is about the member at {@code address}. */
+    /** Starts observing the member at {@code address} and discards earlier timestamps. */
     void observeMember(String address) {
         timestamps = new MemberTimestamps(address);
     }
 
-    /** Waits until the member is removed, and says when what was learned. */
+    /**
+     * Waits until the member is removed and returns the time of each phase. A phase that was not observed gets the
+     * removal time.
+     */
     NamedValues awaitRemoval() throws Exception {
         MemberTimestamps current = timestamps;
         long removed = current.removed().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);

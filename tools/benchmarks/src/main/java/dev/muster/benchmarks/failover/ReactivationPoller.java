@@ -10,7 +10,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Asks entities every 50 ms, until each has answered that it lives anew. */
+/** Asks each entity for its activation time every 50 ms, until the reply shows that it has been activated again. */
 final class ReactivationPoller implements AutoCloseable {
     private static final long POLL_INTERVAL_MILLIS = 50;
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(1);
@@ -19,10 +19,10 @@ final class ReactivationPoller implements AutoCloseable {
     private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
 
     /**
-     * The first answer of an entity's new life.
+     * The first reply from a new activation of an entity.
      *
-     * @param activatedNanos when it came into memory
-     * @param repliedNanos when its answer was here
+     * @param activatedNanos when the entity was activated
+     * @param repliedNanos when the reply arrived at this node
      */
     record Reactivation(long activatedNanos, long repliedNanos) {}
 
@@ -42,7 +42,7 @@ final class ReactivationPoller implements AutoCloseable {
         }
     }
 
-    /** Begins to ask {@code targets}, which all live. */
+    /** Reads the current activation time of each target and starts polling. All targets must be reachable. */
     ReactivationPoller(List<TargetEntity> targets) throws Exception {
         List<CompletionStage<?>> activationTimes = new ArrayList<>();
         targets.forEach(target -> activationTimes.add(target.askActivationNanos(ASK_TIMEOUT)));
@@ -55,7 +55,7 @@ final class ReactivationPoller implements AutoCloseable {
                 () -> polledEntities.forEach(PolledEntity::poll), 0, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Waits for all answers. */
+    /** Waits until every entity has replied from a new activation. */
     List<Reactivation> awaitReactivations(Duration timeout) throws Exception {
         List<Reactivation> reactivations = new ArrayList<>();
         long deadlineNanos = System.nanoTime() + timeout.toNanos();

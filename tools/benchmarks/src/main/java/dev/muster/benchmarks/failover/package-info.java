@@ -1,4 +1,4 @@
-/** How soon entities answer again after their node has died, stands still or is cut off. */
+/** Measures the time until entities reply again after their node is killed, paused or partitioned. */
 @NullMarked
 package dev.muster.benchmarks.failover;
 

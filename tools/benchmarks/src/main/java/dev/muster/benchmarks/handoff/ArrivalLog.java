@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** What the entities of one process get, in a file that the parent reads when the process has gone. Thread safe. */
+/**
+ * Logs the messages that the entities of one process receive to a memory-mapped file, which the parent can read even
+ * after the process has exited. Thread safe.
+ */
 final class ArrivalLog implements MessageSink.ArrivalListener {
     private static final int MAX_RECORDS = 3_000_000;
     private static final int LONGS_PER_RECORD = 5;
@@ -26,7 +29,7 @@ final class ArrivalLog implements MessageSink.ArrivalListener {
         this.records = records;
     }
 
-    /** Begins a log in a file of that name, which must not exist. */
+    /** Creates a log in {@code file}, which must not exist yet. */
     static ArrivalLog create(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
@@ -36,7 +39,7 @@ final class ArrivalLog implements MessageSink.ArrivalListener {
         }
     }
 
-    /** What a log holds. */
+    /** Reads all complete records of a log file. */
     static List<Arrival> read(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             LongBuffer records = channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size())
@@ -73,12 +76,10 @@ final class ArrivalLog implements MessageSink.ArrivalListener {
         entities.add(entity);
     }
 
-    /** How many messages have arrived. */
     int messageCount() {
         return nextRecord.get();
     }
 
-    /** How many different entities have got one. */
     int distinctEntityCount() {
         return entities.size();
     }

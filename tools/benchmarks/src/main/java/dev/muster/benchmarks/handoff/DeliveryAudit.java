@@ -12,20 +12,21 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What became of numbered messages, for all senders and entities together.
+ * The result of comparing the numbered messages that were sent with those that arrived, over all senders and entities.
  *
- * @param sent how many there were
- * @param lost how many never arrived
- * @param duplicated how many arrivals were of a message that had arrived before
- * @param reordered how many arrived for the first time after one with a higher number, of the same sender to the same entity
- * @param stallP99Millis of each sender and entity the longest time a message took; of these the 99th percentile
- * @param stallMaxMillis and the longest
+ * @param sent the number of messages sent
+ * @param lost the number of messages that never arrived
+ * @param duplicated the number of repeated arrivals
+ * @param reordered the number of messages that first arrived after a later message from the same sender to the same
+ *     entity
+ * @param stallP99Millis the 99th percentile of the longest delivery time of each sender-entity pair
+ * @param stallMaxMillis the longest delivery time of any message
  */
 record DeliveryAudit(
         long sent, long lost, long duplicated, long reordered, double stallP99Millis, double stallMaxMillis) {
     private record SenderEntityPair(int sender, int entity) {}
 
-    /** What one entity has got from one sender. */
+    /** Tracks the messages that one entity received from one sender. */
     private static final class PairStats {
         private final Set<Long> seen = new HashSet<>();
         private long highestSequence;
@@ -45,10 +46,10 @@ record DeliveryAudit(
     }
 
     /**
-     * Judges a run.
+     * Compares the arrivals with the send counts.
      *
-     * @param sent how many messages each sender has sent to each entity, by sender, then entity
-     * @param arrivals what reached entities on all nodes, in any order
+     * @param sent the number of messages sent, indexed by sender and then by entity
+     * @param arrivals the arrivals on all nodes, in any order
      */
     static DeliveryAudit of(long[][] sent, List<Arrival> arrivals) {
         Map<SenderEntityPair, PairStats> statsByPair = new HashMap<>();
@@ -79,7 +80,7 @@ record DeliveryAudit(
                 Percentile.of(longest, 1) / 1e6);
     }
 
-    /** The counts by name, for a table. */
+    /** Returns the counts, keyed by their labels in the results table. */
     Map<String, Double> counts() {
         Map<String, Double> counts = new LinkedHashMap<>();
         counts.put("sent", (double) sent);

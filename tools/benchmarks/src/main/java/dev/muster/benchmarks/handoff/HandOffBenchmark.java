@@ -15,15 +15,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Planned hand-offs under load. A node leaves in good order, or joins, while another tells all entities numbered messages; of
- * 128 shards about 64 move. Afterwards the logs of all entities are put together and judged.
+ * The {@code handoff} case. One node leaves gracefully or joins while another sends numbered one-way messages to all
+ * entities, which moves about 64 of 128 shards. The arrival logs of all nodes are then merged and checked for lost,
+ * duplicated and reordered messages.
  */
 public final class HandOffBenchmark {
     private static final int SHARDS = 128;
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(150);
     private static final Duration STEADY_LOAD_TIME = Duration.ofSeconds(3);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
-    /** Longer than two looks of the coordinator for shards to move, which it takes every two seconds here. */
+    /**
+     * The number of polls without a change. Together they exceed two rebalance intervals of the coordinator, which are
+     * two seconds each here.
+     */
     private static final int STABLE_POLLS = 12;
 
     private static final int MAX_POLLS = 240;
@@ -40,7 +44,7 @@ public final class HandOffBenchmark {
         this.rate = options.intValue("rate", Defaults.always("10000"), 100_000);
     }
 
-    /** Runs both kinds of change, each round with a fresh cluster. */
+    /** Measures the selected membership changes, with a new cluster for each round. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         HandOffBenchmark benchmark = new HandOffBenchmark(options, sheet);
         BenchCluster.describeMachineAndPekko(sheet);
@@ -64,7 +68,10 @@ public final class HandOffBenchmark {
         }
     }
 
-    /** The coordinator lives on the oldest node, which stays: a new one would wait for two nodes again before it gives any shard a host. */
+    /**
+     * The oldest node, which runs the coordinator, is the one that stays. A new coordinator would wait for two nodes
+     * again before allocating any shard.
+     */
     private void measureLeave(SubjectKind kind) throws IOException, InterruptedException {
         try (BenchCluster cluster = BenchCluster.create(new BenchCluster.ClusterSpec(
                         HandOffNode.class, kind, 1, SHARDS, BenchNodeConfig.NO_PASSIVATION))
@@ -103,7 +110,10 @@ public final class HandOffBenchmark {
         sender.ask("send", NamedValues.empty().with("senders", senders).with("rate", rate), COMMAND_TIMEOUT);
     }
 
-    /** Looks until a count, which must not be zero, has stayed the same for so many looks. */
+    /**
+     * Polls the named count until it is nonzero and unchanged for {@code requiredPolls} polls, or the poll limit is
+     * reached, and returns its last value.
+     */
     private static int awaitStableCount(BenchProcess child, String countName, int requiredPolls)
             throws IOException, InterruptedException {
         int last = 0;

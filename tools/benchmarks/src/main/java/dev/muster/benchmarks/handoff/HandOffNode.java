@@ -14,7 +14,10 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** A node whose entities log what they get; it may send, and it may leave. */
+/**
+ * The child JVM of the {@code handoff} case. Its entities log every message they receive. On command it sends numbered
+ * messages or leaves the cluster.
+ */
 public final class HandOffNode {
     private final Path directory;
     private final SubjectNode subject;
@@ -33,17 +36,16 @@ public final class HandOffNode {
         generator = new LoadGenerator(subject, ArrivalCounters.processLocal());
     }
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> new HandOffNode(NamedValues.parse(arguments[0])).commands());
     }
 
-    /** Where a process logs what its entities get. */
     static Path arrivalLogFile(Path directory, long pid) {
         return directory.resolve("arrivals-" + pid);
     }
 
-    /** Where the sending process says what it has sent. */
+    /** Returns the file in which the sending process stores its message counts. */
     static Path sentCountsFile(Path directory) {
         return directory.resolve("sent");
     }

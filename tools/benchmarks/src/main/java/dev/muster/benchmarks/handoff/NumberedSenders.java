@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Threads that tell entities numbered messages at a fixed rate, each to all entities in turn, until they are stopped. They do
- * not wait for anything: what is lost must not slow them down.
+ * Threads that send numbered one-way messages at a fixed rate, round-robin to all entities, until they are stopped.
+ * They never wait for delivery, so lost messages do not slow them down.
  */
 final class NumberedSenders {
     private final TargetEntity[] targets;
@@ -31,7 +31,7 @@ final class NumberedSenders {
         this.sent = new long[senders][targets.length];
     }
 
-    /** Starts {@code senders} threads that together send {@code messagesPerSecond} messages a second. */
+    /** Starts {@code senders} threads that together send at the given rate. */
     static NumberedSenders start(TargetEntity[] targets, int senders, int messagesPerSecond) {
         NumberedSenders all = new NumberedSenders(targets, senders, 1_000_000_000L * senders / messagesPerSecond);
         for (int number = 0; number < senders; number++) {
@@ -44,7 +44,10 @@ final class NumberedSenders {
         return all;
     }
 
-    /** Stops them and writes how many messages went from each to each entity. */
+    /**
+     * Stops the threads, writes the number of messages from each sender to each entity to {@code file}, and returns the
+     * number of rejected messages.
+     */
     NamedValues stop(Path file) throws IOException, InterruptedException {
         stopped.set(true);
         for (Thread thread : threads) {
@@ -63,7 +66,7 @@ final class NumberedSenders {
         return NamedValues.empty().with("refused", rejected.get());
     }
 
-    /** What {@link #stop} wrote. */
+    /** Reads the counts that {@link #stop} wrote, indexed by sender and then by entity. */
     static long[][] readSentCounts(Path file, int senders, int entities) throws IOException {
         ByteBuffer counts = ByteBuffer.wrap(Files.readAllBytes(file));
         long[][] sent = new long[senders][entities];

@@ -1,4 +1,4 @@
-/** What planned hand-offs lose, double and reorder under load, and how long they make messages wait. */
+/** Measures message loss, duplication, reordering and delay during planned shard hand-offs under load. */
 @NullMarked
 package dev.muster.benchmarks.handoff;
 

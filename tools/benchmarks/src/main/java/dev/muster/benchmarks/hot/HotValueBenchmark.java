@@ -13,14 +13,17 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 
-/** Clients of three nodes add to one value: a replicated counter, a durable one, or an entity that stores nothing. */
+/**
+ * The {@code hot} case. Clients on three nodes add to one value, which is a replicated counter, a durable replicated
+ * counter or an in-memory entity.
+ */
 public final class HotValueBenchmark {
     private static final List<String> SUBJECTS = List.of("counter", "durable", "entity");
     private static final int WARM_UP_CLIENTS = 200_000;
 
     private HotValueBenchmark() {}
 
-    /** Measures all, in turn in one JVM. */
+    /** Measures all subjects alternately in one child JVM. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         List<Integer> sizes = options.intValues("senders", new Defaults("1000,1000000", "1000"), 100_000_000);
         int rounds = options.intValue("rounds", new Defaults("3", "1"), 1000);

@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 
-/** Three nodes in one JVM, connected by TCP. Each client looks the value up on one of them, and adds 1. */
+/**
+ * The child JVM of the {@code hot} case: three nodes connected by TCP. Each client looks up the value on one of the
+ * nodes and adds 1.
+ */
 public final class HotValueNodes {
     private static final int MAX_IN_FLIGHT = 2000;
     private static final Duration ASK_TIMEOUT = Duration.ofMinutes(1);
@@ -23,11 +26,11 @@ public final class HotValueNodes {
     private final List<Node> nodes = new ArrayList<>();
     private int runs;
 
-    /** A sum in memory: the fastest that an entity can be. */
+    /** An entity that keeps a sum in memory only, which is the fastest an entity can be. */
     public static final class Sum extends Entity<Sum> {
         private long total;
 
-        /** Answered with the total. */
+        /** Adds the amount. The reply is the new total. */
         public record Add(long amount) implements Request<Sum, Long> {}
 
         Sum() {
@@ -52,7 +55,7 @@ public final class HotValueNodes {
         }
     }
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> {
             HotValueNodes hot =

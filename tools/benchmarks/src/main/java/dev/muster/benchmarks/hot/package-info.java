@@ -1,4 +1,4 @@
-/** One value that all clients add to: a replicated counter beside an entity. */
+/** Compares a replicated counter with an entity when all clients add to the same value. */
 @NullMarked
 package dev.muster.benchmarks.hot;
 

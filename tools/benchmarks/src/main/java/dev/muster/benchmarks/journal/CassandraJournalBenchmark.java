@@ -17,9 +17,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Events stored in Cassandra by Muster's journal, with the fence on every write and with the fence at recovery, and by
- * pekko-persistence-cassandra, all on one server; then what each of them has lost of what it had acknowledged, when two nodes wrote one
- * entity.
+ * The {@code cassandra} case. Compares three journals on one server: Muster's with fencing on every write, Muster's
+ * with fencing at recovery, and pekko-persistence-cassandra. It measures their write throughput, and then how many
+ * acknowledged events each loses when two nodes write to the same entity.
  */
 public final class CassandraJournalBenchmark {
     private static final List<String> SUBJECTS = List.of("every-write", "at-recovery", "plugin");
@@ -35,10 +35,9 @@ public final class CassandraJournalBenchmark {
         this.seconds = options.intValue("seconds", new Defaults("5", "1"), 1000);
     }
 
-    /** One journal, in a JVM of its own. */
+    /** A journal under test and the child JVM that runs it. */
     private record JournalProcess(String name, BenchProcess child) {}
 
-    /** Measures all subjects. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         List<String> names = options.choices("subjects", Defaults.always(String.join(",", SUBJECTS)), SUBJECTS);
         sheet.addNote(Runtime.getRuntime().availableProcessors()

@@ -9,7 +9,10 @@ import org.apache.pekko.persistence.AbstractPersistentActor;
 import org.apache.pekko.persistence.RecoveryCompleted;
 import scala.Option;
 
-/** A persistent actor that stores one event after the other from {@link WriteUntil} on, each after the one before was acknowledged. */
+/**
+ * A persistent actor that, after receiving {@link WriteUntil}, persists events in sequence. It starts each write when
+ * the previous one is acknowledged.
+ */
 final class EventWriterActor extends AbstractPersistentActor {
     private final String id;
     private final WriterResults results;
@@ -18,10 +21,13 @@ final class EventWriterActor extends AbstractPersistentActor {
     private long writeStartNanos;
     private int lastEventNumber;
 
-    /** Store events until then. */
+    /** Makes the actor persist events until {@code endNanos}. */
     record WriteUntil(long endNanos) {}
 
-    /** What became of one actor; it completes {@code done} when it stores nothing more, be it because it was refused. */
+    /**
+     * The results of one writer. {@code done} completes with true when the time is up, or with false when a write
+     * fails. Acknowledged events are recorded only if the name is not empty.
+     */
     record WriterResults(
             String name,
             CompletableFuture<List<String>> recovered,

@@ -30,8 +30,9 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * How fast a reader catches up on a long, thin history in Cassandra: one event in each second, which is the most index work per
- * event. The peer is the bare driver, which reads the same events by their keys and needs no index.
+ * The {@code history} case. Measures how fast a reader catches up on a long, sparse history in Cassandra. There is one
+ * event per second, which maximizes the index work per event. The baseline is the bare driver, which reads the same
+ * events by key and needs no index.
  */
 public final class HistoryReadBenchmark {
     private static final String TYPE = "Order";
@@ -166,7 +167,7 @@ public final class HistoryReadBenchmark {
                 .map(rows -> rows.one() != null);
     }
 
-    /** Returns the events per second of a stream that has one verdict for each event. */
+    /** Consumes a stream that has one check result per event, and returns the events read per second. */
     private double measureEventsPerSecond(Source<Boolean, ?> checkResults, Duration timeout) {
         long startNanos = System.nanoTime();
         int read = checkResults

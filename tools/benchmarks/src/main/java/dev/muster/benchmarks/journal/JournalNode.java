@@ -15,7 +15,10 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 
-/** Two actor systems on one journal, as two nodes have them. The first does all the work but where two are wanted. */
+/**
+ * The child JVM of the {@code cassandra} case: two actor systems that share a journal, as two nodes would. The second
+ * is used only to measure concurrent writers.
+ */
 public final class JournalNode {
     private static final long TIMEOUT_SECONDS = 60;
 
@@ -27,7 +30,7 @@ public final class JournalNode {
         this.second = ActorSystem.create("second", config);
     }
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> {
             NamedValues params = NamedValues.parse(arguments[0]);
@@ -57,7 +60,10 @@ public final class JournalNode {
                 .withFallback(ConfigFactory.load());
     }
 
-    /** Many entities, each of which stores one event after the other. */
+    /**
+     * Runs many entities concurrently, each persisting events in sequence, and returns the throughput, latency and CPU
+     * time.
+     */
     private NamedValues measureWrites(NamedValues request) throws Exception {
         List<EventWriterActor.WriterResults> logs = new ArrayList<>();
         List<ActorRef> writers = new ArrayList<>();
@@ -93,7 +99,10 @@ public final class JournalNode {
                 .with("cpu", cpuNanos / 1e3 / millis.length);
     }
 
-    /** Two nodes that both believe to own an entity, and write to it at the same time: what was acknowledged and is not there afterwards. */
+    /**
+     * Lets two systems write to the same entity concurrently, as if both owned it, and counts the acknowledged events
+     * that are missing after recovery.
+     */
     private NamedValues measureConcurrentWriters(NamedValues request) throws Exception {
         String id = "overlap|" + request.getString("round");
         EventWriterActor.WriterResults stale = EventWriterActor.WriterResults.of("stale");

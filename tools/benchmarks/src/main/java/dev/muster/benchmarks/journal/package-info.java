@@ -1,4 +1,7 @@
-/** Journals on one Cassandra, beside each other: how fast they store, and what they lose when two nodes write one entity. */
+/**
+ * Compares journals on one Cassandra server: their throughput, and the events they lose when two nodes write to the
+ * same entity.
+ */
 @NullMarked
 package dev.muster.benchmarks.journal;
 

@@ -10,13 +10,13 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * How many messages of each sender have reached their entity, counted by the entity. The sender reads it, to send no more
- * than its window: so flow control takes nothing from the paths that are compared. Between two processes the counts stand
- * in a file that both have mapped. Thread safe; counts of one sender are spread over stripes, lest the counting becomes the
- * bottleneck.
+ * Counts, per sender, the messages that have reached their entities. The entities increment the counters and the
+ * senders read them to enforce their windows, so flow control adds no messages to the path under test. Two processes
+ * share the counters through a memory-mapped file.
+ *
+ * <p>Thread safe. Each sender's counter is striped so that counting does not become the bottleneck.
  */
 public final class ArrivalCounters {
-    /** How many senders there may be. */
     public static final int MAX_SENDERS = 16;
 
     private static final int STRIPES = 16;
@@ -30,12 +30,12 @@ public final class ArrivalCounters {
         this.counts = counts;
     }
 
-    /** Counts within this process. */
+    /** Creates counters that only this process can see. */
     public static ArrivalCounters processLocal() {
         return new ArrivalCounters(ByteBuffer.allocateDirect(BYTES).order(ByteOrder.nativeOrder()));
     }
 
-    /** Counts that every process sees which opens the same file. */
+    /** Creates counters that are shared with every process that maps the same file. */
     public static ArrivalCounters sharedThroughFile(Path file) throws IOException {
         try (FileChannel channel =
                 FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
@@ -44,13 +44,13 @@ public final class ArrivalCounters {
         }
     }
 
-    /** One more message of {@code sender} has arrived. */
+    /** Counts the arrival of one message from {@code sender}. */
     public void increment(long sender) {
         int stripe = (int) Thread.currentThread().getId() & (STRIPES - 1);
         LONGS.getAndAdd(counts, offset((int) sender, stripe), 1L);
     }
 
-    /** How many messages of {@code sender} have arrived. */
+    /** Returns how many messages from {@code sender} have arrived. */
     public long arrivalCount(int sender) {
         long sum = 0;
         for (int stripe = 0; stripe < STRIPES; stripe++) {

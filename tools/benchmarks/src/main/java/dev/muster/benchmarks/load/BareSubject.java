@@ -6,7 +6,7 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.pattern.Patterns;
 
-/** Actors without sharding, on the node that sends: the upper bound. */
+/** Plain Pekko actors on the sending node, without sharding. This is the upper bound for Pekko's sharding. */
 final class BareSubject implements SubjectNode {
     private final ActorSystem system;
     private final MessageSink sink;

@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.function.Supplier;
 
-/** The nodes of one subject, each in its own JVM with the same flags. Closing it ends them. */
+/** The cluster of one subject, with one child JVM per node and identical JVM flags. Closing it terminates the JVMs. */
 public final class BenchCluster implements AutoCloseable {
     /**
-     * The flags of every JVM that is measured. New objects lie in so few pages that warm-up touches them all; else a short run would measure
-     * the first touch of each.
+     * The flags of every measured JVM. The young generation is small enough for the warm-up to touch all of its pages;
+     * otherwise a short run would measure page faults.
      */
     public static final List<String> JVM_FLAGS = List.of("-Xms2g", "-Xmx2g", "-Xmn256m", "-XX:+UseG1GC");
 
@@ -29,30 +29,29 @@ public final class BenchCluster implements AutoCloseable {
     private final List<BenchProcess> children = new ArrayList<>();
 
     /**
-     * What a crew is made of.
+     * Describes what the nodes of a cluster run.
      *
-     * @param main the class that serves the commands of the case
-     * @param variant the subject
-     * @param minMembers how many nodes must be there before the first shard gets a host
-     * @param shards of each entity type
-     * @param passivateAfter how long an entity of the light kind may be idle
+     * @param main the main class of the child JVMs, which serves the commands of the case
+     * @param variant the subject and its build
+     * @param minMembers the number of members required before the first shard is allocated
+     * @param shards the number of shards per entity type
+     * @param passivateAfter the idle timeout of the minimal entities
      */
     public record ClusterSpec(
             Class<?> main, BuildVariant variant, int minMembers, int shards, Duration passivateAfter) {
-        /** For a subject of this checkout. */
+        /** Creates a spec for a subject built from this checkout. */
         public ClusterSpec(Class<?> main, SubjectKind kind, int minMembers, int shards, Duration passivateAfter) {
             this(main, BuildVariant.ofThisCheckout(kind.label()), minMembers, shards, passivateAfter);
         }
     }
 
     /**
-     * Where its nodes live.
+     * Describes where and with which JVM flags the nodes run.
      *
-     * @param endpoints gives each node a place of its own
-     * @param extraFlags of the JVMs there, after {@link #JVM_FLAGS}, so that they win
+     * @param endpoints supplies a distinct endpoint for each node
+     * @param extraFlags JVM flags that are appended to {@link #JVM_FLAGS} and therefore override them
      */
     public record NodePlacement(Supplier<NodeEndpoint> endpoints, List<String> extraFlags) {
-        /** Copies the flags. */
         public NodePlacement {
             extraFlags = List.copyOf(extraFlags);
         }
@@ -64,34 +63,37 @@ public final class BenchCluster implements AutoCloseable {
         this.placement = placement;
     }
 
-    /** Says in {@code sheet} what is the same for all nodes. */
+    /** Adds a note with the processor count, the Java version and the JVM flags to the sheet. */
     public static void describeMachine(ResultSheet sheet) {
         sheet.addNote(Runtime.getRuntime().availableProcessors() + " processors, Java " + Runtime.version()
                 + ", each node with " + String.join(" ", JVM_FLAGS));
     }
 
-    /** The same, and what is set on the Pekko side. */
+    /** Adds the note of {@link #describeMachine} and a note with Pekko's non-default settings. */
     public static void describeMachineAndPekko(ResultSheet sheet) {
         describeMachine(sheet);
         sheet.addNote("stock Pekko: " + StockPekkoNode.describeSettings());
     }
 
-    /** A crew without nodes. */
+    /** Creates an empty cluster whose nodes will use free loopback ports. */
     public static BenchCluster create(ClusterSpec spec) throws IOException {
         return create(spec, new NodePlacement(NodeEndpoint::freeLoopback, List.of()));
     }
 
-    /** A crew without nodes, which will live as {@code placement} says. */
+    /** Creates an empty cluster whose nodes will use the given placement. */
     public static BenchCluster create(ClusterSpec spec, NodePlacement placement) throws IOException {
         return new BenchCluster(spec, Files.createTempDirectory("muster-bench"), placement);
     }
 
-    /** Starts {@code count} nodes at once and waits until they are up. */
+    /** Starts {@code count} nodes concurrently and waits until they are Up. */
     public BenchCluster startNodes(int count) throws IOException, InterruptedException {
         return startNodes(count, OptionalInt.empty());
     }
 
-    /** As {@link #startNodes(int)}; the nodes are bound to one processor each, in turn, from {@code firstCore} on. */
+    /**
+     * Like {@link #startNodes(int)}, but if {@code firstCore} is present, pins each node to one processor, round-robin
+     * from that one.
+     */
     public BenchCluster startNodes(int count, OptionalInt firstCore) throws IOException, InterruptedException {
         int before = children.size();
         try {
@@ -109,34 +111,37 @@ public final class BenchCluster implements AutoCloseable {
         }
     }
 
-    /** Starts a node in the place of one that has ended, and waits until it is up; it joins through another that runs. */
+    /**
+     * Replaces a terminated node with a new one at the same endpoint, which joins through the running node
+     * {@code seedIndex}, and waits until it is Up.
+     */
     public void replaceNode(int index, int seedIndex) throws IOException, InterruptedException {
         children.get(index).close();
         children.set(index, launch(index, seedIndex, OptionalInt.empty()));
         children.get(index).awaitReady();
     }
 
-    /** The subject. */
+    /** Returns the subject's label in result tables. */
     public String label() {
         return spec.variant().label();
     }
 
-    /** A node, in the order of their start. */
+    /** Returns a node by its index in start order. */
     public BenchProcess child(int index) {
         return children.get(index);
     }
 
-    /** All nodes that were started. */
+    /** Returns all nodes in start order. */
     public List<BenchProcess> children() {
         return List.copyOf(children);
     }
 
-    /** Where a node listens, in the order of their start. */
+    /** Returns a node's endpoint by its index in start order. */
     public NodeEndpoint endpoint(int index) {
         return endpoints.get(index);
     }
 
-    /** A folder that goes with the crew. */
+    /** Returns the temporary directory that is deleted when the cluster is closed. */
     public Path directory() {
         return directory;
     }
@@ -147,7 +152,7 @@ public final class BenchCluster implements AutoCloseable {
         WorkDirectory.deleteRecursively(directory);
     }
 
-    /** System properties reach the configuration of all subjects alike. */
+    /** Passes settings as system properties, because those apply to all subjects in the same way. */
     private List<String> jvmFlags() {
         List<String> flags = new ArrayList<>(JVM_FLAGS);
         flags.add("-Dpekko.cluster.min-nr-of-members=" + spec.minMembers());
@@ -173,7 +178,7 @@ public final class BenchCluster implements AutoCloseable {
         NamedValues params =
                 nodeConfig.toParams().with("kind", spec.variant().subject()).with("folder", directory);
         List<String> flags = jvmFlags();
-        // Else connections leave from another address, and a filter between the nodes' own ones does not see them.
+        // Otherwise outbound connections use a different source address and bypass the packet filter between the nodes.
         flags.add("-Dpekko.remote.artery.advanced.tcp.outbound-client-hostname="
                 + endpoints.get(index).host());
         BenchProcess.Program program = new BenchProcess.Program(spec.variant().classPath(), spec.main());

@@ -5,20 +5,20 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * Where and how a node runs; the same for all subjects.
+ * The configuration of one benchmark node, in a form that applies to all subjects.
  *
- * @param endpoint its own
- * @param seed the place of the node it joins; its own if it forms the cluster
- * @param shards how many shards each entity type has
- * @param passivateAfter how long an entity of the light kind may be idle; the loaded kind stays
- * @param dataDirectory a folder for what the node writes
+ * @param endpoint the node's own endpoint
+ * @param seed the endpoint of the node to join, or its own if it forms the cluster
+ * @param shards the number of shards per entity type
+ * @param passivateAfter the idle timeout of the minimal entities; Muster's counter entities are never passivated
+ * @param dataDirectory the directory for the node's files
  */
 public record BenchNodeConfig(
         NodeEndpoint endpoint, NodeEndpoint seed, int shards, Duration passivateAfter, Path dataDirectory) {
-    /** Longer than any run. */
+    /** An idle timeout that is longer than any run. */
     public static final Duration NO_PASSIVATION = Duration.ofDays(1);
 
-    /** Reads a site from what a child was started with. */
+    /** Parses the start parameters of a child JVM. */
     public static BenchNodeConfig fromParams(NamedValues params) {
         return new BenchNodeConfig(
                 NodeEndpoint.parse(params.getString("place")),
@@ -28,7 +28,7 @@ public record BenchNodeConfig(
                 Path.of(params.getString("data")));
     }
 
-    /** What a child reads it from. */
+    /** Encodes this configuration as the start parameters of a child JVM. */
     public NamedValues toParams() {
         return NamedValues.empty()
                 .with("place", endpoint.address())

@@ -9,7 +9,7 @@ import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
 import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.apache.pekko.pattern.Patterns;
 
-/** Pekko's classic shard region. */
+/** A node that reaches entities through Pekko's classic shard region. */
 final class ClassicSubject implements SubjectNode {
     private final ActorSystem system;
     private final ActorRef region;

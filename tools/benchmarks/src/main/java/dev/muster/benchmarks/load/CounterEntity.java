@@ -4,28 +4,30 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 
-/** The entity under load on the Muster side. */
+/** The Muster entity that receives the benchmark load. */
 @Wire("Counter")
 public final class CounterEntity extends Entity<CounterEntity> {
     private final long activatedNanos = System.nanoTime();
     private long total;
 
-    /** What a counter is sent. */
+    /** The requests that this entity accepts. */
     public sealed interface Command<R> extends Request<CounterEntity, R> permits Add, Note, Ask, Locate, Since {}
 
-    /** Sixteen bytes that are counted. */
+    /** A one-way message with a 16-byte payload, whose arrival is counted. */
     public record Add(long sender, long sequence) implements Command<Void> {}
 
-    /** The same with the time at which it was sent. */
+    /** A one-way message with its send time, whose arrival is logged. */
     public record Note(long sender, long sequence, long sentNanos) implements Command<Void> {}
 
-    /** Sixteen bytes that are counted and answered with the total. */
+    /** A request with a 16-byte payload. It increments the total and returns it. */
     public record Ask(long sender, long sequence) implements Command<Long> {}
 
-    /** Answered with the id of the process. */
+    /** Returns the id of the process that hosts the entity. */
     public record Locate() implements Command<Long> {}
 
-    /** Answered with when it came into memory, by the clock that all processes of this machine share. */
+    /**
+     * Returns the entity's activation time from {@code System.nanoTime()}, which all processes on the machine share.
+     */
     public record Since() implements Command<Long> {}
 
     CounterEntity(MessageSink sink) {

@@ -10,14 +10,14 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Counts what an actor system could not deliver: a figure with such messages in it is no figure. Thread safe. */
+/** Counts the dead letters and dropped messages of an actor system. A round that has any is invalid. Thread safe. */
 public final class DeadLetterCounter {
     private final AtomicLong count = new AtomicLong();
     private volatile String lastDescription = "none";
 
     private DeadLetterCounter() {}
 
-    /** Counts from now on. */
+    /** Creates a counter that is subscribed to the event stream of {@code system}. */
     public static DeadLetterCounter subscribe(ActorSystem system) {
         DeadLetterCounter counter = new DeadLetterCounter();
         Behavior<Object> behavior = Behaviors.receiveMessage(event -> {
@@ -31,12 +31,11 @@ public final class DeadLetterCounter {
         return counter;
     }
 
-    /** How many there were. */
     public long count() {
         return count.get();
     }
 
-    /** What the last one was, without blanks. */
+    /** Returns the message class and recipient of the latest dead letter, without spaces. */
     public String lastDescription() {
         return lastDescription;
     }

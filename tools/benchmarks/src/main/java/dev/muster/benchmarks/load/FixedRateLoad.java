@@ -11,8 +11,8 @@ import java.util.function.LongFunction;
 import org.HdrHistogram.ConcurrentHistogram;
 
 /**
- * Asks at a fixed rate, whatever the answers do, and measures from the moment at which each ask was due: so a stall counts
- * for every ask that it delays, which a sender that waits for answers would hide (coordinated omission).
+ * Sends asks at a fixed rate, without waiting for replies, and measures each latency from the time the ask was due. A
+ * stall therefore counts against every ask it delays, which avoids coordinated omission.
  */
 public final class FixedRateLoad {
     private static final int MAX_IN_FLIGHT = 50_000;
@@ -24,12 +24,15 @@ public final class FixedRateLoad {
     private final Semaphore inFlightPermits = new Semaphore(MAX_IN_FLIGHT);
     private final LongAdder failed = new LongAdder();
 
-    /** Begins an ask with {@code askFunction}, which gets its number. */
+    /** Creates a load that starts each ask by calling the function with the ask's sequence number. */
     public FixedRateLoad(LongFunction<CompletionStage<?>> askFunction) {
         this.askFunction = askFunction;
     }
 
-    /** Asks {@code asksPerSecond} times a second for {@code duration}, and says what the delays were, in microseconds, and how many asks failed. */
+    /**
+     * Sends asks for the given duration, and returns the latency percentiles in microseconds and the number of failed
+     * asks.
+     */
     public NamedValues run(double asksPerSecond, Duration duration) throws InterruptedException {
         long startNanos = System.nanoTime();
         long asks = (long) (asksPerSecond * duration.toNanos() / 1e9);
@@ -66,7 +69,7 @@ public final class FixedRateLoad {
                         TargetEntity.DIRECT_EXECUTOR);
     }
 
-    @SuppressWarnings("ThreadPriorityCheck") // whoever has to answer needs the processor
+    @SuppressWarnings("ThreadPriorityCheck") // yields the processor to the threads that produce the replies
     private static void waitUntil(long dueNanos) {
         for (long remainingNanos = dueNanos - System.nanoTime();
                 remainingNanos > 0;

@@ -3,24 +3,29 @@ package dev.muster.benchmarks.load;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Which entities a sender's messages go to. */
+/** The distribution of a sender's messages over the entities. */
 public enum KeyDistribution {
-    /** All equally often. */
+    /** All entities are equally likely. */
     UNIFORM,
-    /** A few very often: Zipf's law with the exponent 0.99, as in the Yahoo! Cloud Serving Benchmark. */
+    /**
+     * A few entities get most messages: a Zipf distribution with exponent 0.99, as in the Yahoo! Cloud Serving
+     * Benchmark.
+     */
     ZIPF;
 
-    /** The names on the command line. */
+    /** The values of the {@code --keys} option. */
     public static final List<String> NAMES = List.of("uniform", "zipf");
 
     private static final double EXPONENT = 0.99;
 
-    /** The keys of that name. */
     public static KeyDistribution fromName(String name) {
         return name.equals("zipf") ? ZIPF : UNIFORM;
     }
 
-    /** The first {@code count} entities a sender writes to, drawn before the clock runs; each sender draws its own. */
+    /**
+     * Samples {@code count} entity indexes in advance, so that sampling is not timed. Each sender has its own fixed
+     * seed.
+     */
     public int[] sampleEntityIndexes(int entityCount, int sender, int count) {
         SplittableRandom random = new SplittableRandom(0x6d757374L + sender);
         int[] indexes = new int[count];

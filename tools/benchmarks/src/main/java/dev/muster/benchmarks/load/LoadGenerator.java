@@ -12,7 +12,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** The senders of a process: readies entities and keys before the clock runs, and runs rounds. One thread at a time. */
+/**
+ * Generates the load of one process. It activates the entities and samples the keys before timing starts, and then runs
+ * the sender threads for each round. Not thread safe.
+ */
 public final class LoadGenerator {
     private static final int SAMPLED_KEYS_PER_SENDER = 1 << 19;
     private static final int ACTIVATION_BATCH_SIZE = 256;
@@ -27,13 +30,13 @@ public final class LoadGenerator {
     private final Map<String, int[]> sampledKeys = new HashMap<>();
     private TargetEntity[] targets = new TargetEntity[0];
 
-    /** Of entities that count into {@code counters}. */
+    /** Creates a generator for entities that report their arrivals to the given counters. */
     public LoadGenerator(SubjectNode subject, ArrivalCounters counters) {
         this.subject = subject;
         this.counters = counters;
     }
 
-    /** Brings the first {@code entities} entities into memory: {@code e0}, {@code e1} and so on. */
+    /** Activates the given number of entities, with the ids {@code e0}, {@code e1} and so on. */
     public void prepareEntities(int entities) throws InterruptedException, ExecutionException {
         List<TargetEntity> all = new ArrayList<>(List.of(targets));
         while (all.size() < entities) {
@@ -44,9 +47,10 @@ public final class LoadGenerator {
     }
 
     /**
-     * Brings {@code entities} entities into memory that live in the process {@code pid}, and forgets those that do not.
+     * Activates entities until the given number of them are hosted by the process {@code pid}, and uses only those as
+     * targets.
      *
-     * @return how many others there were
+     * @return the number of activated entities that were not selected
      */
     public int prepareEntitiesInProcess(long pid, int entities) throws InterruptedException, ExecutionException {
         List<TargetEntity> selected = new ArrayList<>();
@@ -71,14 +75,14 @@ public final class LoadGenerator {
         return next - entities;
     }
 
-    /** How many of the ready entities do not live in the process {@code pid}. */
+    /** Returns how many of the prepared entities are not hosted by the process {@code pid}. */
     public int countEntitiesOutsideProcess(long pid) throws InterruptedException, ExecutionException {
         return (int) activateAndLocate(List.of(targets)).stream()
                 .filter(hostPid -> hostPid != pid)
                 .count();
     }
 
-    /** Runs one round: how many messages were sent and have arrived, in which time, and what processor time this cost. */
+    /** Runs one round and returns the number of messages, the rate and the CPU time of this process. */
     public NamedValues run(LoadSpec load) throws InterruptedException, ExecutionException {
         TargetEntity[] loaded = load.entities() == targets.length ? targets : Arrays.copyOf(targets, load.entities());
         List<WindowedSender> senderTasks = new ArrayList<>();
@@ -103,7 +107,7 @@ public final class LoadGenerator {
                 .with("cpu", HostMachine.processCpuNanos() - cpuBefore);
     }
 
-    /** The entities that are ready. */
+    /** Returns a copy of the prepared targets. */
     public TargetEntity[] targets() {
         return targets.clone();
     }

@@ -7,14 +7,17 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** A node under load: counts what arrives, and sends when it is told to. */
+/**
+ * The child JVM of the {@code local} and {@code remote} cases. It hosts entities that count their messages, and
+ * generates load on command.
+ */
 public final class LoadNode {
-    /** The file in the crew's folder by which its nodes share their counts. */
+    /** The name of the file in the cluster's directory through which the nodes share their arrival counters. */
     private static final String COUNTERS_FILE = "counts";
 
     private LoadNode() {}
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> commands(NamedValues.parse(arguments[0])));
     }

@@ -5,33 +5,32 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * One round of load.
+ * The parameters of one round of load.
  *
- * @param mode whether entities are told or asked
- * @param entities how many of them
- * @param keys which of them more often
- * @param senders how many threads send
- * @param window how many messages of each sender may be under way
- * @param duration for how long is sent
+ * @param mode whether messages are tells or asks
+ * @param entities the number of target entities
+ * @param keys the distribution of messages over the entities
+ * @param senders the number of sender threads
+ * @param window the maximum number of messages in flight per sender
+ * @param duration how long the senders run
  */
 public record LoadSpec(Mode mode, int entities, KeyDistribution keys, int senders, int window, Duration duration) {
-    /** How entities are reached. */
+    /** The messaging pattern. */
     public enum Mode {
-        /** Messages without an answer, counted by the entity. */
+        /** One-way messages, counted by the entity. */
         TELL,
-        /** Messages with an answer, counted by the sender. */
+        /** Requests with replies, counted by the sender. */
         ASK;
 
-        /** The names on the command line. */
+        /** The values of the {@code --modes} option. */
         public static final List<String> NAMES = List.of("tell", "ask");
 
-        /** The mode of that name. */
         public static Mode fromName(String name) {
             return name.equals("tell") ? TELL : ASK;
         }
     }
 
-    /** Reads a load from a command. */
+    /** Parses the command parameters that {@link #toParams()} produced. */
     public static LoadSpec fromParams(NamedValues params) {
         return new LoadSpec(
                 Mode.fromName(params.getString("mode")),
@@ -42,7 +41,7 @@ public record LoadSpec(Mode mode, int entities, KeyDistribution keys, int sender
                 Duration.ofMillis(params.getInt("millis")));
     }
 
-    /** What a command reads it from. */
+    /** Encodes this load as parameters of a child command. */
     public NamedValues toParams() {
         return NamedValues.empty()
                 .with("mode", mode == Mode.TELL ? "tell" : "ask")

@@ -1,20 +1,20 @@
 package dev.muster.benchmarks.load;
 
 /**
- * Where the entities of a process report what they get; the same for all subjects.
+ * Receives reports of the messages that the entities of a process handle. All subjects use the same implementation.
  *
- * @param counters counts messages
- * @param arrivalListener looks at those that have numbers
+ * @param counters counts the arrivals per sender
+ * @param arrivalListener is notified of each numbered message
  */
 public record MessageSink(ArrivalCounters counters, ArrivalListener arrivalListener) {
-    /** What numbered messages are reported to. Called by many threads. */
+    /** A listener for numbered messages. It is called concurrently from many threads. */
     @FunctionalInterface
     public interface ArrivalListener {
-        /** A numbered message has reached the entity {@code entityId}. */
+        /** Called when an entity handles a numbered message. */
         void onArrival(String entityId, long sender, long sequence, long sentNanos);
     }
 
-    /** Counts only. */
+    /** Returns a sink that counts arrivals and fails on any numbered message. */
     public static MessageSink countingOnly(ArrivalCounters counters) {
         return new MessageSink(counters, (entityId, sender, sequence, sentNanos) -> {
             throw new AssertionError(

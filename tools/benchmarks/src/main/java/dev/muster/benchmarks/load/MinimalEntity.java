@@ -4,12 +4,15 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 
-/** An entity with next to nothing in it, on the Muster side: what activation costs and memory holds is the runtime's. */
+/**
+ * A Muster entity with almost no state, so that its activation time and heap usage show only the overhead of the
+ * runtime.
+ */
 @Wire("Blank")
 public final class MinimalEntity extends Entity<MinimalEntity> {
     private long touchCount;
 
-    /** Answered with how often it was touched. */
+    /** Returns how many times this request has been received. */
     public record Touch() implements Request<MinimalEntity, Long> {}
 
     MinimalEntity() {

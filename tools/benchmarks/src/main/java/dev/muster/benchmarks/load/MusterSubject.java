@@ -7,9 +7,12 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.ActorSystem;
 
-/** Muster, through its public API and with its defaults, but for how many entities may be in memory. */
+/**
+ * A Muster node, used through the public API. Apart from timeouts, the only setting that differs from the default is
+ * the entity capacity.
+ */
 final class MusterSubject implements SubjectNode {
-    /** Pekko keeps as many as come. */
+    /** Effectively unlimited, because Pekko does not limit the number of active entities either. */
     private static final int MAX_ENTITIES = 10_000_000;
 
     private final Node node;

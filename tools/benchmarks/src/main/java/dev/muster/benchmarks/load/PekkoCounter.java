@@ -6,7 +6,10 @@ import org.apache.pekko.actor.UntypedAbstractActor;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** The entity under load on the Pekko side, typed and classic: does what {@link CounterEntity} and {@link MinimalEntity} do. */
+/**
+ * The Pekko equivalent of {@link CounterEntity} and {@link MinimalEntity}, available as a typed behavior and as a
+ * classic actor.
+ */
 final class PekkoCounter {
     private final String id;
     private final MessageSink sink;
@@ -18,7 +21,7 @@ final class PekkoCounter {
         this.sink = sink;
     }
 
-    /** As a typed behavior: the leanest kind there is. */
+    /** Uses the kind of typed behavior with the least overhead. */
     static Behavior<PekkoMessage> typedBehavior(String id, MessageSink sink) {
         PekkoCounter counter = new PekkoCounter(id, sink);
         return Behaviors.receiveMessage(message -> {
@@ -32,7 +35,7 @@ final class PekkoCounter {
         });
     }
 
-    /** As a classic actor: the leanest kind there is. */
+    /** Uses the kind of classic actor with the least overhead. */
     static Props classicProps(MessageSink sink) {
         return Props.create(ClassicActor.class, () -> new ClassicActor(sink));
     }

@@ -2,29 +2,29 @@ package dev.muster.benchmarks.load;
 
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** What entities are sent on the Pekko side: the requests of {@link CounterEntity} and {@link MinimalEntity}. */
+/** The messages of the Pekko entities. They mirror the requests of {@link CounterEntity} and {@link MinimalEntity}. */
 public sealed interface PekkoMessage {
-    /** Sixteen bytes that are counted. */
+    /** A one-way message with a 16-byte payload, whose arrival is counted. */
     record Add(long sender, long sequence) implements PekkoMessage {}
 
-    /** The same with the time at which it was sent. */
+    /** A one-way message with its send time, whose arrival is logged. */
     record Note(long sender, long sequence, long sentNanos) implements PekkoMessage {}
 
-    /** Sixteen bytes that are counted and answered with the total. */
+    /** A request with a 16-byte payload. It increments the total and returns it. */
     record Ask(long sender, long sequence) implements PekkoMessage {}
 
-    /** Answered with the id of the process. */
+    /** Returns the id of the process that hosts the entity. */
     record Locate() implements PekkoMessage {}
 
-    /** Answered with when it came into memory. */
+    /** Returns the entity's activation time. */
     record Since() implements PekkoMessage {}
 
-    /** Answered with how often it was touched. */
+    /** Increments the total and returns it. It is used to activate an entity. */
     record Touch() implements PekkoMessage {}
 
-    /** How a typed actor is asked: with the address of who wants the answer. */
+    /** Wraps a request to a typed actor together with the reply address. */
     record TypedRequest(PekkoMessage request, ActorRef<Long> replyTo) implements PekkoMessage {}
 
-    /** How a classic region is told which entity is meant. */
+    /** Wraps a message to a classic shard region together with the entity id. */
     record ShardEnvelope(String id, PekkoMessage pekkoMessage) implements PekkoMessage {}
 }

@@ -8,7 +8,10 @@ import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
-/** Writes letters by hand: fixed-length numbers, then the id or the address, nothing else. As small and quick as it gets. */
+/**
+ * A minimal custom serializer for {@link PekkoMessage}, which is the best case for Pekko. It writes fixed-length
+ * numbers, followed by the entity id or the reply address.
+ */
 public final class PekkoMessageSerializer extends SerializerWithStringManifest {
     private static final int IDENTIFIER = 8_723_401;
     private static final String ADD = "A";
@@ -22,7 +25,7 @@ public final class PekkoMessageSerializer extends SerializerWithStringManifest {
 
     private final ActorRefResolver resolver;
 
-    /** Called by Pekko. */
+    /** Creates the serializer. Pekko calls this constructor by reflection. */
     public PekkoMessageSerializer(ExtendedActorSystem system) {
         resolver = ActorRefResolver.get(Adapter.toTyped(system));
     }
@@ -93,7 +96,10 @@ public final class PekkoMessageSerializer extends SerializerWithStringManifest {
         };
     }
 
-    /** The manifest and the length of the inner letter, the letter, then the text. */
+    /**
+     * The layout is one byte for the inner message's manifest, one byte for its length, the inner message, and the text
+     * in UTF-8.
+     */
     private byte[] encodeWrapped(PekkoMessage message, String text) {
         byte[] inner = toBinary(message);
         byte[] tail = text.getBytes(StandardCharsets.UTF_8);

@@ -6,19 +6,18 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * What a round of load has found: messages that arrived, per second, and the processor time they cost in all nodes of the
- * crew together.
+ * The result of one round of load.
  *
- * @param rate messages per second
- * @param cpuNanos per message
+ * @param rate the number of messages that arrived per second
+ * @param cpuNanos the CPU time per message, summed over all nodes of the cluster
  */
 public record RoundResult(double rate, double cpuNanos) {
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
 
     /**
-     * Has the first node of {@code cluster} send.
+     * Runs one round in which the first node of the cluster generates the load.
      *
-     * @throws IllegalStateException when any node had a dead letter meanwhile
+     * @throws IllegalStateException if any node had a dead letter during the round
      */
     public static RoundResult measure(BenchCluster cluster, LoadSpec load) throws IOException, InterruptedException {
         ClusterUsage before = ClusterUsage.read(cluster);

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
-/** Ids of entities by the shard they belong to. */
+/** Generates entity ids that cover all shards. */
 public final class ShardEntityIds {
     private ShardEntityIds() {}
 
-    /** One id for each of {@code shards} shards, as {@code kind} divides ids. */
+    /** Returns one id for each shard, according to the hash function of {@code kind}. */
     public static List<String> onePerShard(SubjectKind kind, int shards) {
         ToIntFunction<String> shardOf = kind == SubjectKind.MUSTER
                 ? id -> ShardId.of(id, shards).number()

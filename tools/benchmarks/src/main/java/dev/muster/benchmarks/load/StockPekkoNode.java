@@ -9,9 +9,9 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.cluster.Cluster;
 
-/** A node of stock Pekko Cluster, set up as its documentation advises for production. */
+/** Starts and stops a stock Pekko Cluster node, configured as Pekko's documentation recommends for production. */
 final class StockPekkoNode {
-    /** What is set; all else is as Pekko comes. */
+    /** The only settings that differ from Pekko's defaults, apart from addresses, shard count and passivation. */
     private static final String SETTINGS = """
             pekko.actor.provider = cluster
             pekko.actor.allow-java-serialization = off
@@ -31,7 +31,7 @@ final class StockPekkoNode {
 
     private StockPekkoNode() {}
 
-    /** What is set, but for what every cluster needs. */
+    /** Returns the non-default sharding and downing settings, for the notes of a result table. */
     static String describeSettings() {
         return SETTINGS.lines()
                         .filter(line -> line.contains("sharding") || line.contains("downing"))
@@ -40,7 +40,7 @@ final class StockPekkoNode {
                 + ", otherwise the defaults";
     }
 
-    /** Starts a node and returns when it is up. */
+    /** Starts a node and waits until it is Up. */
     static ActorSystem start(BenchNodeConfig nodeConfig) {
         ActorSystem system = ActorSystem.create("bench", config(nodeConfig));
         CountDownLatch up = new CountDownLatch(1);
@@ -49,7 +49,7 @@ final class StockPekkoNode {
         return system;
     }
 
-    /** Leaves the cluster as a rolling restart does. */
+    /** Leaves the cluster through coordinated shutdown, as in a rolling restart. */
     static void leave(ActorSystem system) {
         CountDownLatch terminated = new CountDownLatch(1);
         CoordinatedShutdown.get(system)

@@ -4,20 +4,20 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.ActorSystem;
 
-/** A node that is compared: one actor system that hosts entities, in a cluster that may have more such nodes. */
+/** A running node of a system under test: one actor system that hosts entities, possibly in a cluster with others. */
 public interface SubjectNode {
-    /** How long an ask may take: longer than a cluster needs to find its shards. */
+    /** The ask timeout, which is longer than a cluster needs to allocate its shards. */
     Duration ASK_TIMEOUT = Duration.ofSeconds(30);
 
-    /** An entity to be loaded. */
+    /** Returns a reference to the counter entity with this id. */
     TargetEntity target(String entityId);
 
-    /** Touches an entity with next to nothing in it; the first touch brings it into memory. */
+    /** Asks an entity that has almost no state. The first call for an id activates it. */
     CompletionStage<?> askMinimalEntity(String entityId);
 
-    /** The actor system underneath. */
+    /** Returns the underlying actor system. */
     ActorSystem system();
 
-    /** Leaves the cluster in good order, which hands over all shards, and returns when the node is gone. */
+    /** Leaves the cluster gracefully, handing off all shards, and waits until the node has stopped. */
     void leave();
 }

@@ -4,26 +4,26 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
-/** One entity, as the sender of a subject reaches it. */
+/** A reference to one counter entity that hides the messaging API of the subject. */
 public interface TargetEntity {
     /**
-     * Where answers are taken: on the thread that has them. Pekko's stages would hand each to the common pool otherwise,
-     * which on two processors starts a thread for each.
+     * Runs reply callbacks on the completing thread. Pekko's completion stages would otherwise pass each callback to
+     * the common pool, which on two processors starts a new thread every time.
      */
     Executor DIRECT_EXECUTOR = Runnable::run;
 
-    /** Tells it sixteen bytes. */
+    /** Sends a one-way message with a 16-byte payload. */
     void tellAdd(long sender, long sequence);
 
-    /** Tells it a numbered message. */
+    /** Sends a numbered one-way message whose arrival is logged. */
     void tellNumbered(long sender, long sequence, long sentNanos);
 
-    /** Asks it with sixteen bytes. */
+    /** Sends a request with a 16-byte payload. */
     CompletionStage<?> ask(long sender, long sequence);
 
-    /** Asks for the id of the process it lives in. */
+    /** Requests the id of the process that hosts the entity. */
     CompletionStage<?> askProcessId();
 
-    /** Asks when it came into memory; gives the answer up after {@code timeout}. */
+    /** Requests the entity's activation time, on the clock of {@code System.nanoTime()}. */
     CompletionStage<?> askActivationNanos(Duration timeout);
 }

@@ -10,7 +10,7 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityRef;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 
-/** Pekko's typed {@code EntityRef}. */
+/** A node that reaches entities through Pekko's typed {@code EntityRef}. */
 final class TypedSubject implements SubjectNode {
     private static final EntityTypeKey<PekkoMessage> KEY = EntityTypeKey.create(PekkoMessage.class, "Counter");
 

@@ -8,8 +8,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread that sends as fast as its window allows. It looks at what has arrived once for each batch; when the window is
- * full it yields, and soon sleeps, because the receivers need the processors. The same for all subjects.
+ * One thread that sends as fast as its flow-control window allows. It checks the window once per batch. When the window
+ * is full it yields and then parks, to leave the processors to the receivers. All subjects use the same sender.
  */
 final class WindowedSender {
     private static final int BATCH = 8;
@@ -34,7 +34,7 @@ final class WindowedSender {
         this.counters = counters;
     }
 
-    /** Sends until {@code deadlineNanos}, waits until everything has arrived, and returns how many messages that were. */
+    /** Sends until {@code deadlineNanos}, waits until all messages have arrived, and returns their number. */
     long sendUntil(long deadlineNanos) {
         long baselineCount = counters.arrivalCount(senderIndex);
         long sent = 0;
@@ -69,7 +69,7 @@ final class WindowedSender {
                         TargetEntity.DIRECT_EXECUTOR);
     }
 
-    @SuppressWarnings("ThreadPriorityCheck") // the receivers need the processor
+    @SuppressWarnings("ThreadPriorityCheck") // yields the processor to the receivers
     private long awaitArrivals(long minCount, long baselineCount) {
         long deadlineNanos = System.nanoTime() + DRAIN_TIMEOUT.toNanos();
         for (int attempt = 0; ; attempt++) {

@@ -1,4 +1,4 @@
-/** Muster and stock Pekko as subjects of one load: the same entity, the same messages, the same senders. */
+/** Runs Muster and stock Pekko under identical load: the same entity, messages and senders. */
 @NullMarked
 package dev.muster.benchmarks.load;
 

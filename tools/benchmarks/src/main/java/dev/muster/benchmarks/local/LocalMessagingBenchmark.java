@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Messages within one JVM, from threads outside of the actor system to entities on the same node, which is the only one of
- * its cluster. Each subject has a JVM of its own; all are there at the same time and take turns.
+ * The {@code local} case. Threads outside the actor system send messages to entities in the same JVM, which is a
+ * single-node cluster. Each subject has its own JVM; all JVMs stay up, and their rounds alternate.
  */
 public final class LocalMessagingBenchmark {
     private static final int SHARDS = 256;
@@ -42,7 +42,7 @@ public final class LocalMessagingBenchmark {
         this.warmUps = options.intValue("warm-ups", new Defaults("3", "1"), 1000);
     }
 
-    /** Runs all cells of the table in each of the forks. */
+    /** Measures every load configuration in each fork. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         LocalMessagingBenchmark benchmark = new LocalMessagingBenchmark(options, sheet);
         BenchCluster.describeMachineAndPekko(sheet);
@@ -89,7 +89,10 @@ public final class LocalMessagingBenchmark {
         }
     }
 
-    /** In the order of growing numbers of entities, because entities stay. */
+    /**
+     * Returns the loads in the order of {@code --entities}, which should be ascending because entities are never
+     * passivated.
+     */
     private List<LoadSpec> loadSpecs() {
         List<LoadSpec> loads = new ArrayList<>();
         Duration duration = Duration.ofSeconds(options.intValue("seconds", new Defaults("2", "1"), 600));
@@ -109,7 +112,10 @@ public final class LocalMessagingBenchmark {
         return loads;
     }
 
-    /** Unrecorded; the first tells and the first asks of a fork run code that is not compiled yet. */
+    /**
+     * Runs unrecorded rounds, because the first tells and asks of a fork execute code that the JIT has not compiled
+     * yet.
+     */
     private static void warmUp(List<BenchCluster> clusters, LoadSpec load, int roundCount)
             throws IOException, InterruptedException {
         for (int time = 0; time < roundCount; time++) {

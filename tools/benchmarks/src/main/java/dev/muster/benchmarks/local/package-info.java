@@ -1,4 +1,4 @@
-/** Messages within one JVM. */
+/** Measures messaging throughput within one JVM. */
 @NullMarked
 package dev.muster.benchmarks.local;
 

@@ -11,17 +11,17 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Three members of etcd on this machine, with its default settings. */
+/** A three-member etcd cluster on this machine, with default settings. */
 final class EtcdCluster implements AutoCloseable {
     private final List<Process> members = new ArrayList<>();
 
-    /** Whether the program is on the path. */
+    /** Returns whether the {@code etcd} executable is on the {@code PATH}. */
     static boolean isInstalled() {
         return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
                 .anyMatch(directory -> Files.isExecutable(Path.of(directory, "etcd")));
     }
 
-    /** The first line of what it says about its version. */
+    /** Returns the first line printed by {@code etcd --version}. */
     static String version() throws IOException {
         try (InputStream out = new ProcessBuilder("etcd", "--version").start().getInputStream()) {
             return new String(out.readAllBytes(), StandardCharsets.UTF_8)

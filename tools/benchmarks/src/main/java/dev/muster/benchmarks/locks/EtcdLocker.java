@@ -10,7 +10,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Map;
 
-/** One caller of etcd's lock service, through its JSON gateway on connections that stay open. Each caller needs a lease of its own. */
+/**
+ * A client of etcd's lock service, which uses the JSON gateway over keep-alive connections. Each client needs its own
+ * lease.
+ */
 final class EtcdLocker implements LockNode.Locker {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int TIMEOUT_MILLIS = 60_000;
@@ -23,7 +26,7 @@ final class EtcdLocker implements LockNode.Locker {
         this.lease = post("lease/grant", Map.of("TTL", "86400")).path("ID").asText();
     }
 
-    /** Waits until the member at a port grants leases. */
+    /** Waits until the etcd member at {@code port} grants leases. */
     static void awaitService(int port) throws IOException, InterruptedException {
         for (int attemptsLeft = TIMEOUT_MILLIS / 100; ; attemptsLeft--) {
             try {

@@ -19,11 +19,14 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Three processes take locks: on Muster with SQLite's default, on Muster with a flush for each write ({@code full}), and on etcd, which always flushes. */
+/**
+ * The {@code locks} case. Three processes acquire locks on Muster with the default SQLite settings, on Muster with an
+ * fsync per write ({@code full}), and on etcd, which always syncs. An instance owns the processes of one measurement.
+ */
 public final class LockBenchmark implements AutoCloseable {
     private static final int NODES = 3;
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(5);
-    /** With the second compiler, nine JVMs would compile for longer than they are measured. */
+    /** Disables the C2 compiler, because nine JVMs would spend longer compiling than being measured. */
     private static final List<String> JVM_FLAGS = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
     private final Path directory = Files.createTempDirectory("muster-bench");
@@ -32,7 +35,6 @@ public final class LockBenchmark implements AutoCloseable {
 
     private LockBenchmark() throws IOException {}
 
-    /** Measures all. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         List<String> subjects = new ArrayList<>(
                 options.choices("subjects", Defaults.always("muster,full,etcd"), List.of("muster", "full", "etcd")));
@@ -84,7 +86,10 @@ public final class LockBenchmark implements AutoCloseable {
         }
     }
 
-    /** Each round kills another node, and takes a name that may live on any of them. */
+    /**
+     * Kills the holder of a lock and returns the time until a waiter acquires it. Each round kills a different node and
+     * uses a new lock name, whose entity may be on any node.
+     */
     private double measureTakeoverMillis(int round) throws IOException, InterruptedException {
         List<BenchProcess> nodes = startCluster("muster");
         runLockCycles(nodes, 1, 30, 3);

@@ -15,11 +15,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** A process whose threads take locks: a node of Muster, or a client of one member of etcd. */
+/**
+ * The child JVM of the {@code locks} case. Its threads acquire locks, either on an embedded Muster node or as clients
+ * of one etcd member.
+ */
 public final class LockNode {
     private final Callable<Locker> lockerFactory;
 
-    /** One caller. */
+    /** A lock client for use by one thread. Closing the returned object releases the lock. */
     interface Locker {
         AutoCloseable acquire(String name) throws IOException;
     }
@@ -28,7 +31,7 @@ public final class LockNode {
         this.lockerFactory = lockerFactory;
     }
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         NamedValues params = NamedValues.parse(arguments[0]);
         ChildCommandServer.serve(() -> {
@@ -59,7 +62,10 @@ public final class LockNode {
         return () -> name -> node.locks().acquire(name, Duration.ofMinutes(1));
     }
 
-    /** Threads acquire and release without a pause. Answers with the nanoseconds of each call. */
+    /**
+     * Acquires and releases locks in a tight loop on several threads, and returns the duration of every call in
+     * nanoseconds.
+     */
     private NamedValues runLockCycles(NamedValues request) throws Exception {
         StringJoiner acquires = new StringJoiner(",");
         StringJoiner releases = new StringJoiner(",");

@@ -1,4 +1,4 @@
-/** What a lock costs, beside one on etcd. */
+/** Compares the latency of Muster's locks with that of etcd. */
 @NullMarked
 package dev.muster.benchmarks.locks;
 

@@ -16,7 +16,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** What the command line says about a run. What it does not say, each case decides. Immutable. */
+/**
+ * The command-line options of a benchmark run. Each case supplies its own defaults for options that are absent.
+ * Immutable.
+ */
 public final class BenchOptions {
     private static final Set<String> NAMES = Set.of(
             "rounds",
@@ -50,9 +53,9 @@ public final class BenchOptions {
     }
 
     /**
-     * Reads {@code --name value} pairs and {@code --quick}.
+     * Parses {@code --name value} pairs and {@code --quick}.
      *
-     * @throws IllegalArgumentException with a sentence for the user when an option is unknown or has no value
+     * @throws IllegalArgumentException if an option is unknown or has no value; the message is meant for the user
      */
     public static BenchOptions parse(List<String> args) {
         CommandSpec command =
@@ -79,17 +82,17 @@ public final class BenchOptions {
         }
     }
 
-    /** The whole number given as {@code --name}, from 1 to {@code max}. */
+    /** Returns the value of {@code --name}, which must be an integer from 1 to {@code max}. */
     public int intValue(String name, Defaults defaults, int max) {
         return parseBoundedInt(name, valueOrDefault(name, defaults), max);
     }
 
-    /** The whole numbers given as {@code --name a,b,c}, each from 1 to {@code max}. */
+    /** Returns the values of {@code --name a,b,c}, each of which must be an integer from 1 to {@code max}. */
     public List<Integer> intValues(String name, Defaults defaults, int max) {
         return parseList(name, defaults, text -> parseBoundedInt(name, text, max));
     }
 
-    /** The words given as {@code --name a,b,c}, each one of {@code allowed}. */
+    /** Returns the values of {@code --name a,b,c}, each of which must be in {@code allowed}. */
     public List<String> choices(String name, Defaults defaults, List<String> allowed) {
         return parseList(name, defaults, text -> {
             if (!allowed.contains(text)) {
@@ -99,17 +102,17 @@ public final class BenchOptions {
         });
     }
 
-    /** The folder in which runs are kept, if another one than usual. */
+    /** Returns the directory given with {@code --results}, if any. */
     public Optional<Path> resultsDirectory() {
         return Optional.ofNullable(values.get("results")).map(Path::of);
     }
 
-    /** Another checkout, whose Muster is to be compared with this one. */
+    /** Returns the checkout given with {@code --before}, whose Muster build is compared with this one. */
     Optional<Path> baselineCheckout() {
         return Optional.ofNullable(values.get("before")).map(Path::of);
     }
 
-    /** What a run was asked for, as on the command line; where it is kept is left out. */
+    /** Returns the options in command-line syntax, without {@code --results}. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder(isQuick ? " " + QUICK : "");
@@ -139,13 +142,13 @@ public final class BenchOptions {
     }
 
     /**
-     * What a case takes when the command line does not say.
+     * The default values of an option.
      *
-     * @param full for the figures
-     * @param quick for a look whether everything works
+     * @param full the default for a real measurement
+     * @param quick the default with {@code --quick}, which only checks that the case works
      */
     public record Defaults(String full, String quick) {
-        /** The same for both. */
+        /** Returns defaults that are the same for full and quick runs. */
         public static Defaults always(String value) {
             return new Defaults(value, value);
         }

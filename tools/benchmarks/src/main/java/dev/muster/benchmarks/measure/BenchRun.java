@@ -9,28 +9,27 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 
 /**
- * What one run of a case has found, as it is kept in a file.
+ * The results of one run of a case. The component names are field names in the JSON result files.
  *
- * @param command what was typed after {@code ./muster bench}; its first word is the case
- * @param began when, as ISO 8601 in UTC
- * @param machine on which machine and Java
- * @param notes the circumstances of the run: flags, the peer's settings, what else the machine did
+ * @param command the arguments of {@code ./muster bench}; the first word is the case name
+ * @param began the start time, in ISO 8601 and UTC
+ * @param machine a description of the machine and the Java version
+ * @param notes the conditions of the run, such as JVM flags, Pekko's settings and other load on the machine
+ * @param figures the measured metrics
  */
 public record BenchRun(String command, String began, String machine, List<String> notes, List<Figure> figures) {
     private static final ObjectMapper JSON = new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
 
-    /** Copies the lists. */
     public BenchRun {
         notes = List.copyOf(notes);
         figures = List.copyOf(figures);
     }
 
-    /** The name of the case. */
     public String caseName() {
         return command.split(" ", 2)[0];
     }
 
-    /** Reads what {@link #write} wrote. */
+    /** Reads a run from a JSON file that {@link #write} created. */
     public static BenchRun read(Path file) throws IOException {
         try {
             return JSON.readValue(file.toFile(), BenchRun.class);
@@ -40,7 +39,7 @@ public record BenchRun(String command, String began, String machine, List<String
         }
     }
 
-    /** Puts this in place of what the file held; whoever reads meanwhile sees one or the other. */
+    /** Writes this run as JSON, replacing the file atomically. */
     public void write(Path file) throws IOException {
         Files.createDirectories(file.toAbsolutePath().getParent());
         Path tempFile = file.resolveSibling(file.getFileName() + ".new");

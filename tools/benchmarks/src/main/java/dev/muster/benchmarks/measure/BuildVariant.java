@@ -8,23 +8,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One who takes turns with the others: a subject as this checkout has built it, or Muster as another one has. A shared machine changes its speed
- * from minute to minute, so two builds can be compared only within one run.
+ * One build under test: a subject built from this checkout, or Muster built from another checkout. The speed of a
+ * shared machine changes from minute to minute, so two builds can be compared only within one run.
  *
- * @param label its name in tables
- * @param subject what its JVMs are, by its name after {@code --subjects}
- * @param classPath of its JVMs
+ * @param label the name in result tables
+ * @param subject the system that its JVMs run, as named in {@code --subjects}
+ * @param classPath the class path of its JVMs
  */
 public record BuildVariant(String label, String subject, String classPath) {
-    /** A subject of this checkout. */
     public static BuildVariant ofThisCheckout(String subject) {
         return new BuildVariant(subject, subject, System.getProperty("java.class.path"));
     }
 
     /**
-     * The subjects that are asked for, then Muster of the checkout that {@code --before} names.
+     * Returns the selected subjects, followed by Muster from the checkout given with {@code --before}, if any.
      *
-     * @throws IllegalArgumentException if a subject is not one of {@code knownSubjects}, or the benchmarks of that checkout are not built
+     * @throws IllegalArgumentException if a subject is unknown, or the benchmarks of the other checkout have not been
+     *     built
      */
     public static List<BuildVariant> fromOptions(BenchOptions options, Defaults defaults, List<String> knownSubjects) {
         List<BuildVariant> variants = new ArrayList<>();

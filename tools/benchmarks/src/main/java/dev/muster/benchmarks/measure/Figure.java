@@ -7,14 +7,15 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * One figure of a case, measured on all subjects in the same run. The first subject is compared with each of the others.
+ * One metric of a case, measured for all subjects in the same run. The first subject is compared with each of the
+ * others. The component names are field names in the JSON result files.
  *
- * @param cell the circumstances: how many entities, senders, and so on
- * @param name what was measured, with its unit
- * @param rounds the values of each subject, in the order of the table; each has at least one
+ * @param cell the row label, which gives the parameters, such as the number of entities and senders
+ * @param name the name of the metric, with its unit
+ * @param rounds the measured values of each subject, in column order; each subject has at least one
  */
 public record Figure(String cell, String name, Map<String, List<Double>> rounds) {
-    /** Copies the rounds, and refuses a subject without any. */
+    /** Copies the rounds and rejects a subject that has no values. */
     public Figure {
         Map<String, List<Double>> copy = new LinkedHashMap<>();
         rounds.forEach((subject, values) -> copy.put(subject, List.copyOf(values)));
@@ -24,30 +25,30 @@ public record Figure(String cell, String name, Map<String, List<Double>> rounds)
         }
     }
 
-    /** The first subject: the one that is compared. */
+    /** Returns the subject that all others are compared with. */
     public String firstSubject() {
         return rounds.keySet().iterator().next();
     }
 
-    /** The median of a subject's rounds. */
     public double median(String subject) {
         double[] sorted = sortedValues(subject);
         int middle = sorted.length / 2;
         return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
     }
 
-    /** The lowest of a subject's rounds. */
     public double min(String subject) {
         return sortedValues(subject)[0];
     }
 
-    /** The highest of a subject's rounds. */
     public double max(String subject) {
         double[] sorted = sortedValues(subject);
         return sorted[sorted.length - 1];
     }
 
-    /** Median of the first subject over that of {@code subject}, to two digits that matter; {@code -} where there is none. */
+    /**
+     * Formats the first subject's median divided by that of {@code subject}, or returns {@code -} if the ratio is
+     * undefined.
+     */
     public String ratioTo(String subject) {
         double ratio = median(firstSubject()) / median(subject);
         if (!Double.isFinite(ratio) || Double.isInfinite(median(subject))) {
@@ -60,7 +61,7 @@ public record Figure(String cell, String name, Map<String, List<Double>> rounds)
         return String.format(Locale.ROOT, magnitude < 0.01 ? "%.5f" : formatPatternFor(magnitude), ratio);
     }
 
-    /** Median and range of a subject, for a table; the median alone of a single round. */
+    /** Formats the subject's median and range for a table. The range is omitted if there was only one round. */
     public String describe(String subject) {
         String median = formatValue(median(subject));
         return values(subject).size() == 1
@@ -68,7 +69,10 @@ public record Figure(String cell, String name, Map<String, List<Double>> rounds)
                 : median + " [" + formatValue(min(subject)) + ".." + formatValue(max(subject)) + "]";
     }
 
-    /** Three digits that matter; whole numbers from a hundred up. What was infinite never came. */
+    /**
+     * Formats a value with about three significant digits, and without decimals from 100 up. Infinity, which marks a
+     * timeout, becomes {@code never}.
+     */
     public static String formatValue(double value) {
         if (Double.isInfinite(value)) {
             return "never";

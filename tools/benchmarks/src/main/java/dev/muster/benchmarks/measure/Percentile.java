@@ -2,14 +2,15 @@ package dev.muster.benchmarks.measure;
 
 import java.util.Arrays;
 
-/** A percentile of values that were all kept. */
+/** Computes exact percentiles with the nearest-rank method. */
 public final class Percentile {
     private Percentile() {}
 
     /**
-     * The least of {@code values} that so large a share of them does not exceed; 0 if there are none.
+     * Returns the smallest value that at least the given fraction of the values does not exceed, or 0 if there are no
+     * values.
      *
-     * @param quantile from above 0 to 1
+     * @param quantile greater than 0 and at most 1
      */
     public static double of(double[] values, double quantile) {
         double[] sorted = values.clone();

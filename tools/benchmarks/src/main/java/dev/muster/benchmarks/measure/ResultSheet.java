@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a run has found so far: every value, kept for the table at the end and saved after each round, so that an interrupted
- * run leaves what it has measured. Not thread safe.
+ * Collects the measured values of a run for the final table. It saves them on every progress report, so that an
+ * interrupted run keeps its completed rounds. Not thread safe.
  */
 public final class ResultSheet implements AutoCloseable {
     private final BenchRun metadata;
@@ -21,10 +21,10 @@ public final class ResultSheet implements AutoCloseable {
     private List<String> columns = List.of();
 
     /**
-     * An empty sheet.
+     * Creates an empty sheet.
      *
-     * @param metadata the run, of which nothing is known yet but its circumstances
-     * @param file where it is saved
+     * @param metadata a run without figures, which supplies the command, start time, machine and initial notes
+     * @param file the JSON file to which the results are saved
      */
     public ResultSheet(BenchRun metadata, Path file) {
         this.metadata = metadata;
@@ -32,13 +32,13 @@ public final class ResultSheet implements AutoCloseable {
         this.notes.addAll(metadata.notes());
     }
 
-    /** Adds a line about the circumstances of the whole run, for the top of the table. */
+    /** Adds a line about the conditions of the run, which is printed above the table. */
     public void addNote(String line) {
         notes.add(line);
     }
 
-    /** Tells who waits what is being measured, on standard error, so that it stays out of the table; and saves what was before. */
-    @SuppressWarnings("SystemOut") // this is a program for a terminal
+    /** Prints the current step to standard error, which keeps it out of the table, and saves the results so far. */
+    @SuppressWarnings("SystemOut") // this is a command-line program
     public void reportProgress(String step) {
         System.err.println("  " + step);
         if (!cells.isEmpty()) {
@@ -47,10 +47,10 @@ public final class ResultSheet implements AutoCloseable {
     }
 
     /**
-     * Adds the value of the next round.
+     * Adds the value that one round measured.
      *
-     * @param cell the circumstances: how many entities, senders, and so on
-     * @param figure what was measured, with its unit
+     * @param cell the row label, which gives the parameters, such as the number of entities and senders
+     * @param figure the name of the metric, with its unit
      */
     public void add(String cell, String figure, String subject, double value) {
         cells.computeIfAbsent(cell, any -> new LinkedHashMap<>())
@@ -59,12 +59,12 @@ public final class ResultSheet implements AutoCloseable {
                 .add(value);
     }
 
-    /** Says in which order subjects stand, whoever had the first turn. */
+    /** Sets the order of the subjects in the table, independently of the order in which they are measured. */
     public void setColumnOrder(List<String> subjects) {
         columns = List.copyOf(subjects);
     }
 
-    /** What was found by now. */
+    /** Returns the results collected so far. */
     public BenchRun toRun() {
         List<Figure> figures = new ArrayList<>();
         cells.forEach((cell, figuresByName) ->
@@ -72,7 +72,7 @@ public final class ResultSheet implements AutoCloseable {
         return new BenchRun(metadata.command(), metadata.began(), metadata.machine(), notes, figures);
     }
 
-    /** Prints everything: the notes, then a line for each figure: medians with the range of all rounds, then the ratios. */
+    /** Prints the notes, and then one line per metric with each subject's median and range, followed by the ratios. */
     public void print(PrintStream out) {
         BenchRun run = toRun();
         List<List<String>> rows = new ArrayList<>();
@@ -88,7 +88,7 @@ public final class ResultSheet implements AutoCloseable {
         alignColumns(rows).forEach(out::println);
     }
 
-    /** Saves everything that was found. */
+    /** Saves all results. */
     @Override
     public void close() {
         save();

@@ -5,13 +5,14 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Whose turn it is. Rounds go forward and backward in pairs (ABBA), and each pair begins one further, so that a machine that
- * becomes slower or faster does so for everybody, and nobody is always first.
+ * Determines the order in which subjects are measured. Rounds alternate between forward and reverse order (ABBA), and
+ * each pair of rounds is rotated by one position. A drift in machine speed thus affects all subjects equally, and no
+ * subject is always first.
  */
 public final class RoundOrder {
     private RoundOrder() {}
 
-    /** All of {@code subjects} in the order of {@code round}, which counts from 0. */
+    /** Returns the subjects in the order for the given zero-based round. */
     public static <T> List<T> forRound(List<T> subjects, int round) {
         List<T> order = new ArrayList<>(subjects);
         Collections.rotate(order, -(round / 2));

@@ -1,4 +1,4 @@
-/** What all cases share: the options of a run, whose turn it is, and what a run found as table and as raw file. */
+/** Code shared by all cases: command-line options, the order of subjects, and results as a table and as a JSON file. */
 @NullMarked
 package dev.muster.benchmarks.measure;
 

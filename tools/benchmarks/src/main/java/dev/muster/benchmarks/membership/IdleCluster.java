@@ -8,20 +8,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** A cluster in which nothing happens, each member in a JVM of its own. Closing it ends them. */
+/** A cluster without any load, with one child JVM per member. Closing it terminates the JVMs. */
 final class IdleCluster implements AutoCloseable {
-    /** Small, so that nine of them fit on a small machine. */
+    /** Keeps the JVMs small enough for nine of them to fit on a small machine. */
     static final List<String> JVM_FLAGS = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(90);
-    /** More that start at once on few processors would make each other wait. */
+    /** Starting more nodes at once on a few processors would slow all of them down. */
     private static final int MAX_CONCURRENT_STARTS = 2;
 
     private final List<BenchProcess> members = new ArrayList<>();
 
     private IdleCluster() {}
 
-    /** Starts so many members and waits until each sees all of them up. */
+    /** Starts {@code size} members and waits until each sees all of them as Up. */
     static IdleCluster start(MembershipSubject subject, int size) throws IOException, InterruptedException {
         IdleCluster cluster = new IdleCluster();
         try {
@@ -53,7 +53,7 @@ final class IdleCluster implements AutoCloseable {
         askAll("reach");
     }
 
-    /** What a member costs a second, over so many seconds from now. */
+    /** Waits for the given duration and returns the mean traffic and CPU time per member and second. */
     Map<String, Double> measureRates(Duration duration) throws IOException, InterruptedException {
         List<NamedValues> before = askAll("spent");
         Thread.sleep(duration.toMillis());

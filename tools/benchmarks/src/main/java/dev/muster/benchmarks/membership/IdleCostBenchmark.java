@@ -8,20 +8,20 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** The standing cost of a member: what each sends and computes while nothing happens, in clusters of several sizes. */
+/** The {@code membership} case. Measures the traffic and CPU time per member in idle clusters of several sizes. */
 public final class IdleCostBenchmark {
-    /** Nine JVMs are what a small machine carries. */
+    /** The upper limit of {@code --nodes}. A small machine can run only about nine JVMs. */
     private static final int MAX_NODES = 32;
 
     private IdleCostBenchmark() {}
 
-    /** Measures a new cluster of each subject and size in each round. */
+    /** Starts and measures a new cluster for each subject, size and round. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         List<String> labels = options.choices("subjects", Defaults.always("muster,pekko"), MembershipSubject.labels());
         List<Integer> sizes = options.intValues("nodes", new Defaults("3,5,9", "3"), MAX_NODES);
         int rounds = options.intValue("rounds", new Defaults("2", "1"), 1000);
         Duration duration = Duration.ofSeconds(options.intValue("seconds", new Defaults("60", "3"), 3600));
-        // Remoting abbreviates names after its first minute, and says anew each minute how.
+        // Remoting starts to compress names after its first minute, and advertises new compression tables every minute.
         Duration settleTime = Duration.ofSeconds(options.intValue("settle", new Defaults("70", "2"), 3600));
         sheet.setColumnOrder(labels);
         sheet.addNote(Runtime.getRuntime().availableProcessors() + " processors, Java " + Runtime.version()

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What a member costs a second: the mean of all members between two looks at what they had spent. */
+/** Computes the traffic and CPU time per second from two usage samples of each member, averaged over the members. */
 final class IdleCostRates {
     private static final double NANOS_IN_SECOND = 1e9;
     private static final double NANOS_IN_MILLI = 1e6;
@@ -13,10 +13,10 @@ final class IdleCostRates {
     private IdleCostRates() {}
 
     /**
-     * Each figure with its name for the table.
+     * Returns each rate, keyed by its label in the results table.
      *
-     * @param before what each member had spent at first
-     * @param after what the same members had spent later, in the same order
+     * @param before the first sample of each member
+     * @param after the second sample of each member, in the same order
      */
     static Map<String, Double> between(List<NamedValues> before, List<NamedValues> after) {
         Map<String, Double> rates = new LinkedHashMap<>();

@@ -12,9 +12,11 @@ import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.MemberStatus;
 
-/** One member of either subject, in a JVM of its own, that is nothing but a member. */
+/** The child JVM of the {@code membership} case: a Muster or Pekko cluster member that runs nothing but membership. */
 public final class MemberNode {
-    /** Typed actor systems replicate who is who (the receptionist); here nothing is replicated. */
+    /**
+     * Disables the library extensions, because the receptionist of a typed actor system would add replication traffic.
+     */
     private static final Config SETTINGS = ConfigFactory.parseString("""
             pekko.actor.provider = cluster
             pekko.actor.allow-java-serialization = off
@@ -33,7 +35,7 @@ public final class MemberNode {
         this.cluster = cluster;
     }
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> commands(
                 MembershipSubject.fromLabel(NamedValues.parse(arguments[0]).getString("subject"))));
@@ -66,7 +68,10 @@ public final class MemberNode {
         return NamedValues.empty();
     }
 
-    /** What this node has used and sent so far. An accused member makes traffic, and a figure with that in it is none. */
+    /**
+     * Returns this node's traffic and CPU time so far. Fails if a member is unreachable, because that causes extra
+     * traffic and invalidates the result.
+     */
     private NamedValues readUsage(int expectedMembers) {
         if (countReachableMembers() != expectedMembers) {
             throw new IllegalStateException(

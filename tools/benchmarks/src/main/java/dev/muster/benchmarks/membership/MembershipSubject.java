@@ -8,13 +8,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
-/** What is compared: how the members of a cluster watch each other. */
+/** The membership configurations that the {@code membership} case compares. */
 enum MembershipSubject {
-    /** As nodes of Muster on one local network. */
+    /** Muster with the {@code lan} profile. */
     MUSTER,
-    /** As nodes of Muster on one machine, which look at each other more often. */
+    /** Muster with the {@code local} profile, which probes more often. */
     LOCAL,
-    /** Pekko Cluster as it comes, with its split-brain resolver. */
+    /** Pekko Cluster with its defaults and its split-brain resolver. */
     PEKKO;
 
     static List<String> labels() {

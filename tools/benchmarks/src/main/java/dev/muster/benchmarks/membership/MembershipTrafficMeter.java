@@ -7,9 +7,12 @@ import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.ActorSelectionMessage;
 
-/** Counts every message that this process sends to another node, whatever it is for. Pekko makes one for each connection. */
+/**
+ * Counts all messages and bytes that this process sends to other nodes, by category. Pekko creates one instance per
+ * connection, so the counters are static.
+ */
 public final class MembershipTrafficMeter extends SentMessageInstrument {
-    /** Before each message stands how long it is. */
+    /** The size of the length prefix of each message. */
     private static final int LENGTH_BYTES = 4;
 
     private static final LongAdder MESSAGES = new LongAdder();
@@ -21,7 +24,7 @@ public final class MembershipTrafficMeter extends SentMessageInstrument {
         }
     }
 
-    /** What was sent so far. */
+    /** Returns the total message count and the bytes per category sent so far. */
     static NamedValues snapshot() {
         NamedValues params = NamedValues.empty().with("messages", MESSAGES.sum());
         for (TrafficCategory category : TrafficCategory.values()) {
@@ -36,7 +39,7 @@ public final class MembershipTrafficMeter extends SentMessageInstrument {
         adderOf(categoryOf(message)).add(bytes + LENGTH_BYTES);
     }
 
-    /** Members send to paths, not to actors that they know. */
+    /** Members address each other by actor selection, so the message may have to be unwrapped first. */
     private static TrafficCategory categoryOf(Object message) {
         return message instanceof ActorSelectionMessage selected
                 ? TrafficCategory.classify(

@@ -1,16 +1,16 @@
 package dev.muster.benchmarks.membership;
 
-/** What a message between members is for. */
+/** The protocol to which a message between members belongs. The constant names are keys in the child's replies. */
 enum TrafficCategory {
     /** Muster's failure detection. */
     SWIM("SWIM"),
-    /** Muster's leases, by which members are downed. */
+    /** Muster's node leases, on which downing is based. */
     LEASES("leases"),
-    /** Pekko Cluster's failure detection; beneath Muster it watches the links. */
+    /** Pekko Cluster's heartbeats. Under Muster they monitor the links between members. */
     HEARTBEATS("Pekko's heartbeats"),
-    /** How Pekko Cluster's members learn who is one. */
+    /** Pekko Cluster's membership gossip. */
     GOSSIP("Pekko's gossip"),
-    /** All else, which is what Pekko's remoting says for itself. */
+    /** All other messages, which are the control messages of Pekko's remoting. */
     REMOTING("remoting");
 
     private static final String MUSTER_PACKAGE = "dev.muster.membership.";
@@ -22,16 +22,16 @@ enum TrafficCategory {
         this.title = title;
     }
 
-    /** The name in tables. */
+    /** Returns the name used in result tables. */
     String title() {
         return title;
     }
 
     /**
-     * The part to which a message belongs.
+     * Returns the category of a message.
      *
-     * @param className the name of its class
-     * @param recipientPath the path of the actor it is for, as far as the message says
+     * @param className the name of the message's class
+     * @param recipientPath the path of the recipient, or an empty string if the message does not contain it
      */
     static TrafficCategory classify(String className, String recipientPath) {
         if (className.startsWith(MUSTER_PACKAGE)) {

@@ -1,4 +1,4 @@
-/** What it costs to be a member while nothing happens: traffic and processor time of idle clusters. */
+/** Measures the network traffic and CPU time of the members of an idle cluster. */
 @NullMarked
 package dev.muster.benchmarks.membership;
 

@@ -14,12 +14,15 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What an idle entity weighs: the growth of the heap, after full collections, that many entities cause which have answered
- * once. And what is left of one when it has been passivated: the same growth after all of them have left.
+ * The {@code memory} case. Measures the heap growth per entity, after full collections, once many entities have each
+ * replied to one request. It then measures the growth that remains per id after all entities have been passivated.
  */
 public final class MemoryBenchmark {
     private static final int SHARDS = 256;
-    /** So many entities of another name bring all classes into memory, and give every shard a host. */
+    /**
+     * The number of entities, with different ids, that are activated first to load all classes and allocate every
+     * shard.
+     */
     private static final int WARM_UP_ENTITIES = 1000;
 
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(1);
@@ -33,7 +36,7 @@ public final class MemoryBenchmark {
         this.entities = entities;
     }
 
-    /** Weighs both, each round in fresh JVMs. */
+    /** Takes both measurements, with new JVMs for each round. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         MemoryBenchmark benchmark =
                 new MemoryBenchmark(sheet, options.intValue("entities", new Defaults("200000", "20000"), 1_000_000));
@@ -84,7 +87,10 @@ public final class MemoryBenchmark {
         }
     }
 
-    /** The heap when it no longer shrinks over two times the idle time: then all entities have left. */
+    /**
+     * Returns the heap usage once it has stopped shrinking for twice the idle timeout, which means that all entities
+     * are passivated.
+     */
     private static double awaitStableHeapBytes(BenchProcess child) throws IOException, InterruptedException {
         double last = Double.MAX_VALUE;
         for (int attempt = 0; attempt < 60; attempt++) {

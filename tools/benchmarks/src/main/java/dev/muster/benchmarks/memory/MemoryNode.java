@@ -12,13 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** A node that holds entities and weighs its heap. */
+/** The child JVM of the {@code memory} case. It activates entities and reports its live heap size. */
 public final class MemoryNode {
     private static final int MAX_IN_FLIGHT = 256;
 
     private MemoryNode() {}
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> commands(NamedValues.parse(arguments[0])));
     }

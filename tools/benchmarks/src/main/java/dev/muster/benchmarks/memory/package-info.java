@@ -1,4 +1,4 @@
-/** What an idle entity and a passivated id weigh. */
+/** Measures the heap usage of an idle entity and of a passivated entity id. */
 @NullMarked
 package dev.muster.benchmarks.memory;
 

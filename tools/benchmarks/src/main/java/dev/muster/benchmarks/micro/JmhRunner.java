@@ -20,18 +20,22 @@ import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
 /**
- * Runs the benchmarks of this package by JMH, each in JVMs of its own. The name of a benchmark's method says whose it is and what it
- * does: {@code musterFindsShard}.
+ * Runs the JMH benchmarks of this package, each in its own forked JVMs. A benchmark method's name consists of the
+ * subject and the operation, such as {@code musterFindsShard}, and determines the column and the row label in the
+ * results table.
  */
 public final class JmhRunner {
-    /** The classes of this package that hold benchmarks. */
+    /**
+     * The values of {@code --modes}. Each selects the class of this package that has that name followed by
+     * {@code Benchmark}.
+     */
     private static final List<String> SUITES = List.of("routes", "packets", "sets", "entities");
 
     private static final TimeValue ITERATION_TIME = TimeValue.milliseconds(100);
 
     private JmhRunner() {}
 
-    /** Measures what is chosen. */
+    /** Runs the suites selected by {@code --modes}. */
     public static void run(BenchOptions options, ResultSheet sheet) {
         runSuites(
                 options.choices("modes", new Defaults(String.join(",", SUITES), "routes,sets"), SUITES),
@@ -39,12 +43,12 @@ public final class JmhRunner {
                 sheet);
     }
 
-    /** Measures how a delta is joined into sets. */
+    /** Runs only the suite that merges a delta into a set, which is also scenario B4 of the {@code crdt} case. */
     public static void runSetMergeBenchmark(BenchOptions options, ResultSheet sheet) {
         runSuites(List.of("sets"), options, sheet);
     }
 
-    /** All parts once for each fork, so that a machine that becomes slower or faster does so for everybody. */
+    /** Runs every suite once per fork, so that a drift in machine speed affects all of them equally. */
     private static void runSuites(List<String> suites, BenchOptions options, ResultSheet sheet) {
         List<Integer> elements = options.intValues("elements", new Defaults("1000,100000", "1000"), 10_000_000);
         int forks = options.intValue("forks", new Defaults("3", "1"), 1000);

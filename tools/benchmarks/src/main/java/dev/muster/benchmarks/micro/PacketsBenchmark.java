@@ -17,7 +17,10 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** What failure detectors send: the question whether a node is there, and on our side as much gossip as rides along at most. */
+/**
+ * Measures encoding and decoding of failure detector messages: Muster's ping, with no gossip and with the maximum
+ * amount, and Pekko's heartbeat.
+ */
 @State(Scope.Thread)
 public class PacketsBenchmark {
     private static final int MAX_GOSSIP_UPDATES = 32;
@@ -29,37 +32,37 @@ public class PacketsBenchmark {
     private final byte[] pingFrame = codec.encode(ping);
     private final byte[] gossipFrame = codec.encode(gossip);
 
-    /** Muster's ping. */
+    /** Encodes a ping without gossip. */
     @Benchmark
     public byte[] musterWritesPing() {
         return codec.encode(ping);
     }
 
-    /** Muster's ping. */
+    /** Decodes a ping without gossip. */
     @Benchmark
     public Packet musterReadsPing() {
         return codec.decode(pingFrame);
     }
 
-    /** A ping with gossip. */
+    /** Encodes a ping with gossip. */
     @Benchmark
     public byte[] musterWritesGossip() {
         return codec.encode(gossip);
     }
 
-    /** A ping with gossip. */
+    /** Decodes a ping with gossip. */
     @Benchmark
     public Packet musterReadsGossip() {
         return codec.decode(gossipFrame);
     }
 
-    /** Pekko's heartbeat. */
+    /** Serializes a Pekko heartbeat. */
     @Benchmark
     public byte[] pekkoWritesPing(PekkoHeartbeatState pekkoHeartbeatState) {
         return pekkoHeartbeatState.serializer.toBinary(pekkoHeartbeatState.heartbeat);
     }
 
-    /** Pekko's heartbeat. */
+    /** Deserializes a Pekko heartbeat. */
     @Benchmark
     public Object pekkoReadsPing(PekkoHeartbeatState pekkoHeartbeatState) {
         return pekkoHeartbeatState.serializer.fromBinary(
@@ -77,7 +80,7 @@ public class PacketsBenchmark {
         return new NodeId("10.0.0." + number, 7355, SEQUENCE + number);
     }
 
-    /** Pekko's serializer wants an actor system, though not a cluster. */
+    /** The JMH state for Pekko's serializer, which needs an actor system but no cluster. */
     @State(Scope.Thread)
     public static class PekkoHeartbeatState {
         private final ActorSystem system = ActorSystem.create("bench");
@@ -86,7 +89,7 @@ public class PacketsBenchmark {
                 new Address("pekko", "bench", "10.0.0.1", 7355), 1_000_000, SEQUENCE);
         private final byte[] frame = serializer.toBinary(heartbeat);
 
-        /** Its threads would keep the process. */
+        /** Terminates the actor system, whose threads would otherwise keep the JVM alive. */
         @TearDown
         public void stop() {
             system.terminate();

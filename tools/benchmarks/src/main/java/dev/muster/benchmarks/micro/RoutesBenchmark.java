@@ -14,8 +14,8 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 
 /**
- * From an entity's id to its shard, and on to the node where that belongs. On the Pekko side that is the ring of ten virtual nodes for
- * each node which the milestones of Pekko 2.0 have.
+ * Measures the lookup from an entity id to its shard, and from there to the owning node. For Pekko it uses the ring
+ * with ten virtual nodes per node from the Pekko 2.0 milestones.
  */
 @State(Scope.Thread)
 public class RoutesBenchmark {
@@ -23,7 +23,7 @@ public class RoutesBenchmark {
     private static final List<String> NODES = IntStream.rangeClosed(1, 10)
             .mapToObj(number -> "10.0.0." + number + ":7355")
             .toList();
-    /** So many that no branch can be learnt, and so few that the cache holds them. */
+    /** Enough ids to defeat branch prediction, but few enough to fit in the CPU cache. */
     private static final int ID_COUNT = 4096;
 
     private final HomePlacement placement =
@@ -32,31 +32,31 @@ public class RoutesBenchmark {
     private final String[] ids = generateIds();
     private int next;
 
-    /** Muster's hash. */
+    /** Hashes an id to its shard with Muster's hash function. */
     @Benchmark
     public int musterFindsShard() {
         return ShardId.of(nextId(), SHARDS).number();
     }
 
-    /** What Pekko's own extractor does. */
+    /** Hashes an id to its shard as Pekko's default extractor does. */
     @Benchmark
     public String pekkoFindsShard() {
         return pekkoShard(nextId());
     }
 
-    /** Muster's table. */
+    /** Finds the owner of an id in Muster's placement table. */
     @Benchmark
     public String musterFindsNode() {
         return placement.ownerOf(ShardId.of(nextId(), SHARDS));
     }
 
-    /** Pekko's ring. */
+    /** Finds the owner of an id on Pekko's consistent-hash ring. */
     @Benchmark
     public String pekkoFindsNode() {
         return ring.nodeFor(pekkoShard(nextId()));
     }
 
-    /** UUIDs, as applications have them, the same in every run. */
+    /** Generates UUIDs, which are typical entity ids, from a fixed seed. */
     private static String[] generateIds() {
         SplittableRandom random = new SplittableRandom(1);
         String[] ids = new String[ID_COUNT];

@@ -18,36 +18,36 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
 /**
- * Another node has added one element to a replicated set: what it takes to join that. The sets are values, so each join is into the same
- * one; the elements differ, or all that a join looks at would be in the processor's cache.
+ * Measures merging a delta with one added element into a replicated set. The sets are immutable, so every merge starts
+ * from the same set. The deltas vary, because otherwise all the data that a merge reads would be in the CPU cache.
  */
 public class SetsBenchmark {
     private static final int DELTAS = 2048;
 
-    /** Muster's join. */
+    /** Merges a delta into Muster's set. */
     @Benchmark
     public Shard.Joined musterJoinsDelta(MusterSet set) {
         return set.shard.join(set.deltas.get(set.next++ & (DELTAS - 1)));
     }
 
-    /** Pekko's join. */
+    /** Merges a delta into Pekko's {@code ORSet}. */
     @Benchmark
     public ORSet<String> pekkoJoinsDelta(PekkoSet set) {
         return set.set.mergeDelta(set.deltas.get(set.next++ & (DELTAS - 1)));
     }
 
-    /** Elements are UUIDs, as applications have them. */
+    /** Returns a UUID, which is a typical set element. */
     private static String element(int number) {
         return UUID.nameUUIDFromBytes(Integer.toString(number).getBytes(StandardCharsets.UTF_8))
                 .toString();
     }
 
-    /** A set in its shard, and deltas of one more element. */
+    /** The JMH state for Muster: a shard that contains the set, and deltas that each add one element. */
     @State(Scope.Thread)
     public static class MusterSet {
         private static final Key KEY = new Key("set", Key.Type.SET);
 
-        /** How many there are before. */
+        /** The initial size of the set. */
         @Param("1000")
         public int elements;
 
@@ -55,7 +55,7 @@ public class SetsBenchmark {
         private List<Delta> deltas = List.of();
         private int next;
 
-        /** Adds them one by one. */
+        /** Builds the set one element at a time and prepares the deltas. */
         @Setup
         public void fill() {
             for (int number = 0; number < elements; number++) {
@@ -71,13 +71,13 @@ public class SetsBenchmark {
         }
     }
 
-    /** The same in Pekko's way. */
+    /** The JMH state for Pekko: an {@code ORSet}, and deltas that each add one element. */
     @State(Scope.Thread)
     public static class PekkoSet {
         private static final UniqueAddress NODE =
                 new UniqueAddress(new Address("pekko", "bench", "127.0.0.1", 7355), 1L);
 
-        /** How many there are before. */
+        /** The initial size of the set. */
         @Param("1000")
         public int elements;
 
@@ -85,7 +85,7 @@ public class SetsBenchmark {
         private List<ORSet.DeltaOp> deltas = List.of();
         private int next;
 
-        /** Adds them one by one. */
+        /** Builds the set one element at a time and prepares the deltas. */
         @Setup
         public void fill() {
             for (int number = 0; number < elements; number++) {

@@ -1,4 +1,4 @@
-/** What the parts cost that every message, packet or delta passes, measured by JMH. */
+/** JMH benchmarks of the operations that run for every message, packet or delta. */
 @NullMarked
 package dev.muster.benchmarks.micro;
 

@@ -12,7 +12,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** The same asks with nobody watching, with metrics and tracing switched on, and within a trace. All take turns of a second in one JVM. */
+/**
+ * The {@code observation} case. Runs the same asks without instrumentation, with metrics and tracing enabled, and
+ * inside an unsampled and a sampled trace. The subjects alternate in one-second rounds in one JVM.
+ */
 public final class ObservationBenchmark {
     private static final List<String> MODES = List.of("local", "remote", "stored");
     private static final List<String> SUBJECTS = List.of("off", "on", "unsampled", "sampled");
@@ -20,7 +23,6 @@ public final class ObservationBenchmark {
 
     private ObservationBenchmark() {}
 
-    /** Measures all. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         int rounds = options.intValue("rounds", new Defaults("16", "1"), 1000);
         int warmUps = options.intValue("warm-ups", new Defaults("6", "1"), 1000);

@@ -34,13 +34,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** One node, or two in this JVM, whose entities one thread asks. Spans are made by OpenTelemetry's SDK, and not exported. */
+/**
+ * The child JVM of the {@code observation} case: one or two nodes whose entities are asked from a single thread. Spans
+ * are created with the OpenTelemetry SDK but not exported.
+ */
 public final class ObservedNodes {
     private static final int ENTITIES = 200;
     private static final int MAX_IN_FLIGHT = 5 * ENTITIES;
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration ROUND_DURATION = Duration.ofSeconds(1);
-    /** A node needs a moment to find out how many steps it can time. */
+    /** Gives the node's adaptive sampling time to determine how many steps it can time. */
     private static final Duration WARM_UP_DURATION = Duration.ofMillis(600);
 
     private final List<Node> nodes = new ArrayList<>();
@@ -70,7 +73,7 @@ public final class ObservedNodes {
         }
     }
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         NamedValues params = NamedValues.parse(arguments[0]);
         ChildCommandServer.serve(() -> {

@@ -1,4 +1,4 @@
-/** What metrics and traces cost an ask. */
+/** Measures the overhead of metrics and tracing per ask. */
 @NullMarked
 package dev.muster.benchmarks.observation;
 

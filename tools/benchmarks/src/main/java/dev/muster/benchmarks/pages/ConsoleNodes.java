@@ -18,7 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** Nodes in one JVM, of which the first has something in each part of its console. */
+/**
+ * The child JVM of the {@code pages} case. It runs one or more nodes and populates every section of the first node's
+ * console.
+ */
 public final class ConsoleNodes {
     private static final int ENTITIES = 10_000;
     private static final int SESSIONS = 500;
@@ -27,9 +30,9 @@ public final class ConsoleNodes {
 
     private final List<Node> nodes = new ArrayList<>();
 
-    /** Only answers. */
+    /** An entity that only replies. */
     public static final class Echo extends Entity<Echo> {
-        /** Answered with 0. */
+        /** A request whose reply is always 0. */
         public record Call() implements Request<Echo, Integer> {}
 
         Echo() {
@@ -53,7 +56,7 @@ public final class ConsoleNodes {
         }
     }
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> {
             ConsoleNodes consoleNodes = new ConsoleNodes(NamedValues.parse(arguments[0]));
@@ -78,7 +81,10 @@ public final class ConsoleNodes {
         return generateEntityTraffic(node);
     }
 
-    /** Rates fade over minutes, so the console has hot entities to show while the node rests. */
+    /**
+     * Sends a burst of requests. Their rates decay over minutes, so the console still shows hot entities while the node
+     * is idle.
+     */
     private static NamedValues generateEntityTraffic(Node node) {
         for (int from = 0; from < ENTITIES; from += MAX_IN_FLIGHT) {
             CompletableFuture.allOf(IntStream.range(from, from + MAX_IN_FLIGHT)
@@ -96,7 +102,10 @@ public final class ConsoleNodes {
         return NamedValues.empty();
     }
 
-    /** The share of a core, in percent, that the process takes, and the threads of its pages. */
+    /**
+     * Sleeps, and returns the CPU usage of the process and of its HTTP threads during that time, in percent of one
+     * core.
+     */
     private static NamedValues measureIdleCpu(int seconds) throws InterruptedException {
         List<Thread> httpThreads = Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().matches("muster-(web|events).*|HTTP-Dispatcher"))
@@ -108,14 +117,15 @@ public final class ConsoleNodes {
         double percent = 100.0 / (System.nanoTime() - startNanos);
         long[] pagesAfter = threadCpuNanos(httpThreads);
         long pagesNanos = IntStream.range(0, httpThreads.size())
-                .mapToLong(thread -> Math.max(0, pagesAfter[thread] - pagesBefore[thread])) // -1 of one that has ended
+                // a terminated thread reports -1
+                .mapToLong(thread -> Math.max(0, pagesAfter[thread] - pagesBefore[thread]))
                 .sum();
         return NamedValues.empty()
                 .with("process", (processCpuNanos() - processBefore) * percent)
                 .with("pages", pagesNanos * percent);
     }
 
-    @SuppressWarnings("deprecation") // threadId() comes only with Java 19
+    @SuppressWarnings("deprecation") // threadId() requires Java 19
     private static long[] threadCpuNanos(List<Thread> threads) {
         ThreadMXBean bean = ManagementFactory.getThreadMXBean();
         return threads.stream()

@@ -24,9 +24,15 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The processor time of a resting node while five watch its console, and the time to an answer of {@code /ready} beside half-sent requests. */
+/**
+ * The {@code pages} case. Measures the CPU time of an idle node while five clients stream its console, and the latency
+ * of {@code /ready} while other clients hold half-sent requests open.
+ */
 public final class WebEndpointBenchmark {
-    /** The optimizing compiler works for minutes after a start, and takes more than what is measured. */
+    /**
+     * Disables the C2 compiler, which stays busy for minutes after startup and uses more CPU time than the code being
+     * measured.
+     */
     private static final List<String> JVM_FLAGS = List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
     private static final List<String> SUBJECTS = List.of("with", "without");
@@ -34,10 +40,13 @@ public final class WebEndpointBenchmark {
     private static final int CONSOLE_VIEWERS = 5;
     private static final int HALF_SENT_REQUESTS = 200;
 
-    /** Few, as the node ends a half-sent request after ten seconds. */
+    /** Kept small because the node closes a half-sent request after ten seconds. */
     private static final int PROBES = 50;
 
-    /** Until a stream has noticed that its client is gone, and until what was compiled for a burst is compiled. */
+    /**
+     * The time for an event stream to detect that its client has disconnected, and for JIT compilation after a burst to
+     * finish.
+     */
     private static final int SETTLE_SECONDS = 5;
 
     private final String token = UUID.randomUUID().toString();
@@ -51,7 +60,7 @@ public final class WebEndpointBenchmark {
         this.seconds = options.intValue("seconds", new Defaults("20", "3"), 600);
     }
 
-    /** Measures a node in a JVM of its own; the other members share another. */
+    /** Runs the measured node in its own JVM and all other members in a second JVM. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         WebEndpointBenchmark benchmark = new WebEndpointBenchmark(options, sheet);
         int nodes = options.intValue("nodes", Defaults.always("3"), 100);
@@ -79,7 +88,7 @@ public final class WebEndpointBenchmark {
                 members.ask("fill", NamedValues.empty(), COMMAND_TIMEOUT);
                 measuredNode.ask("fill", NamedValues.empty(), COMMAND_TIMEOUT);
                 String cell = Math.max(2, nodes) + " nodes, " + shards + " shards, ";
-                measureConsoleCpu(measuredNode, baseUri, CONSOLE_VIEWERS); // loads the classes
+                measureConsoleCpu(measuredNode, baseUri, CONSOLE_VIEWERS); // warm-up that loads the classes
                 measureReadyLatencies(baseUri, 0);
                 for (int round = 0; round < rounds; round++) {
                     for (String subject : RoundOrder.forRound(SUBJECTS, round)) {
@@ -118,7 +127,10 @@ public final class WebEndpointBenchmark {
         return BenchProcess.startAndAwaitReady(name, ConsoleNodes.class, JVM_FLAGS, params);
     }
 
-    /** Every second watcher has the token. */
+    /**
+     * Opens the event streams and measures the CPU usage of the idle node. Every second viewer streams the full
+     * console, which requires the token.
+     */
     private NamedValues measureConsoleCpu(BenchProcess node, URI baseUri, int viewers)
             throws IOException, InterruptedException {
         node.ask("heat", NamedValues.empty(), COMMAND_TIMEOUT);
@@ -149,7 +161,7 @@ public final class WebEndpointBenchmark {
             try {
                 stream.transferTo(OutputStream.nullOutputStream());
             } catch (IOException closed) {
-                // The measurement is over, or it will miss this watcher.
+                // Either the measurement is over, or the check of the open stream count will fail it.
             }
             openStreams.decrementAndGet();
         });
@@ -157,7 +169,10 @@ public final class WebEndpointBenchmark {
         reader.start();
     }
 
-    /** Each probe has a connection of its own, as those of Kubernetes have. */
+    /**
+     * Returns the latencies of {@code /ready} in milliseconds. Each probe opens a new connection, as Kubernetes probes
+     * do.
+     */
     private static double[] measureReadyLatencies(URI baseUri, int halfSent) throws IOException, InterruptedException {
         List<Socket> halfSentSockets = new ArrayList<>();
         try {
@@ -173,7 +188,7 @@ public final class WebEndpointBenchmark {
                 }
                 millis[probe] = (System.nanoTime() - startNanos) / 1e6;
             }
-            for (Socket half : halfSentSockets) { // they were open all the time, if they still get their answers
+            for (Socket half : halfSentSockets) { // a response proves that the connection stayed open
                 half.getOutputStream().write("\r\n".getBytes(StandardCharsets.US_ASCII));
                 requireOk(half);
             }

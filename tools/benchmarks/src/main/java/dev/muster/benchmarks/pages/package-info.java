@@ -1,4 +1,4 @@
-/** What a node's own pages cost it, and how soon they answer. */
+/** Measures the CPU cost and the latency of a node's HTTP endpoints. */
 @NullMarked
 package dev.muster.benchmarks.pages;
 

@@ -11,7 +11,10 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A JVM that a benchmark has started: takes commands, and ends when it is closed or the parent dies. */
+/**
+ * The parent's handle to a JVM that a benchmark has started. The child executes commands, and exits when this handle is
+ * closed or the parent dies.
+ */
 public final class BenchProcess implements AutoCloseable {
     private static final String END_OF_OUTPUT = "@end";
     private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
@@ -19,21 +22,27 @@ public final class BenchProcess implements AutoCloseable {
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     private final ChildJvm jvm;
 
-    /** What a child runs: the class of that name on a class path. */
+    /**
+     * The class path and main class of a child. The main class is loaded by name, so it must also exist on that class
+     * path.
+     */
     public record Program(String classPath, Class<?> main) {}
 
     private BenchProcess(String name, ProcessBuilder command) throws IOException {
         jvm = ChildJvm.start(name, command, JvmOutputReader.unlogged(lines::add, () -> lines.add(END_OF_OUTPUT)));
     }
 
-    /** Starts a child whose {@code main} gets {@code params} and serves {@link ChildCommandServer}; {@link #awaitReady} says when it does. */
+    /**
+     * Starts a child on the current class path without waiting for it; see {@link #awaitReady}. Its main class receives
+     * the parameters as its only argument and must serve {@link ChildCommandServer}.
+     */
     public static BenchProcess start(String name, Class<?> main, List<String> jvmFlags, NamedValues params)
             throws IOException {
         return start(
                 name, new Program(System.getProperty("java.class.path"), main), jvmFlags, params, OptionalInt.empty());
     }
 
-    /** The same with any classes, bound to one processor if {@code core} names one. */
+    /** Starts a child on the program's class path, pinned to one processor if {@code core} is present. */
     public static BenchProcess start(
             String name, Program program, List<String> jvmFlags, NamedValues params, OptionalInt core)
             throws IOException {
@@ -45,7 +54,7 @@ public final class BenchProcess implements AutoCloseable {
         return new BenchProcess(name, command);
     }
 
-    /** Starts a child and waits until it is ready. */
+    /** Starts a child and waits until it accepts commands. */
     public static BenchProcess startAndAwaitReady(String name, Class<?> main, List<String> jvmFlags, NamedValues params)
             throws IOException, InterruptedException {
         BenchProcess child = start(name, main, jvmFlags, params);
@@ -53,29 +62,32 @@ public final class BenchProcess implements AutoCloseable {
         return child;
     }
 
-    /** Waits until the child is ready. */
+    /** Waits until the child accepts commands. */
     public void awaitReady() throws InterruptedException {
         awaitLine(ChildCommandServer.READY, START_TIMEOUT);
     }
 
-    /** Has the child do something and returns what it found. */
+    /** Runs a command in the child and returns its result. */
     public NamedValues ask(String command, NamedValues arguments, Duration timeout)
             throws IOException, InterruptedException {
         sendCommand(command, arguments);
         return awaitReply(timeout);
     }
 
-    /** Begins a command; {@link #awaitReply} waits for its end. Meanwhile other children may be asked. */
+    /**
+     * Sends a command without waiting, so that several children can work concurrently. {@link #awaitReply} waits for
+     * the result.
+     */
     public void sendCommand(String command, NamedValues arguments) throws IOException {
         jvm.sendLine(command + " " + arguments);
     }
 
-    /** The answer to the command that was said last. */
+    /** Waits for the result of the command that was sent last. */
     public NamedValues awaitReply(Duration timeout) throws InterruptedException {
         return NamedValues.parse(awaitLine(ChildCommandServer.DONE, timeout));
     }
 
-    /** Has all of them do the same at the same time, and returns what each found. */
+    /** Runs a command in all children concurrently and returns their results in the same order. */
     public static List<NamedValues> askAll(
             List<BenchProcess> children, String command, NamedValues arguments, Duration timeout)
             throws IOException, InterruptedException {
@@ -89,22 +101,23 @@ public final class BenchProcess implements AutoCloseable {
         return replies;
     }
 
-    /** The process id. */
     public long pid() {
         return jvm.process().pid();
     }
 
-    /** Ends it at once, as {@code kill -9} does. */
+    /** Kills the child with SIGKILL. */
     public void kill() {
         jvm.killWithoutWaiting();
     }
 
-    /** Holds all its threads still, as a long garbage collection does; it can still be killed. */
+    /** Suspends all threads of the child, like a long garbage collection pause. It can still be killed. */
     public void pause() throws IOException, InterruptedException {
         jvm.pauser().pause();
     }
 
-    /** Closes the child's input, which ends it, and kills it if it has not ended soon. */
+    /**
+     * Closes the child's standard input, which makes it exit, and kills it if it is still running after ten seconds.
+     */
     @Override
     public void close() {
         jvm.requestStop();

@@ -5,7 +5,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.slf4j.LoggerFactory;
 
-/** The child's side: carries out what the parent writes to standard input, one line at a time, until that ends. */
+/**
+ * The child's side of the line protocol. It executes one command per line of standard input and writes one reply line
+ * for each, until the input is closed.
+ */
 public final class ChildCommandServer {
     static final String READY = "@ready";
     static final String DONE = "@done";
@@ -13,23 +16,27 @@ public final class ChildCommandServer {
 
     private final Map<String, Handler> commands = new LinkedHashMap<>();
 
-    /** One thing a child can do. */
+    /** The implementation of one command. */
     @FunctionalInterface
     public interface Handler {
-        /** Does it and answers what it found. */
+        /** Executes the command and returns its result. */
         NamedValues run(NamedValues arguments) throws Exception;
     }
 
-    /** Makes what a child needs before it is ready. */
+    /** Sets up the child before it reports that it is ready. */
     @FunctionalInterface
     public interface Initializer {
-        /** Starts it and answers the commands. */
+        /** Starts the child's nodes and returns the commands to serve. */
         ChildCommandServer initialize() throws Exception;
     }
 
-    /** Starts, says that the child is ready, and serves until the parent closes the stream or dies; then halts the JVM. */
+    /**
+     * Runs the initializer, reports readiness, and serves commands until the parent closes the stream or dies. Then
+     * halts the JVM.
+     */
     public static void serve(Initializer initializer) {
-        // Set up by one thread; else it complains of those that log meanwhile.
+        // Initialize SLF4J on a single thread; otherwise it warns about log calls that other threads make during
+        // initialization.
         LoggerFactory.getILoggerFactory();
         try {
             ChildCommandServer commands = initializer.initialize();
@@ -42,13 +49,13 @@ public final class ChildCommandServer {
         Runtime.getRuntime().halt(0);
     }
 
-    /** Adds a command. */
+    /** Registers the handler of a command. */
     public ChildCommandServer on(String name, Handler handler) {
         commands.put(name, handler);
         return this;
     }
 
-    @SuppressWarnings("SystemOut") // the stream is the connection to the parent
+    @SuppressWarnings("SystemOut") // standard output is the channel to the parent
     private static void writeLine(String line) {
         System.out.println(line);
         System.out.flush();

@@ -7,13 +7,16 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The processor time of other processes than this one and those that it has started, as Linux counts it in {@code /proc}. */
+/** Reads from Linux's {@code /proc} the CPU time used by all processes other than this one and its descendants. */
 final class ExternalCpuTime {
     private static final double TICKS_PER_SECOND = 100;
 
     private ExternalCpuTime() {}
 
-    /** Since the machine started, with what the hypervisor took; 0 where the system does not tell. */
+    /**
+     * Returns the external CPU time since boot, including time stolen by the hypervisor, or 0 if {@code /proc} is
+     * unavailable.
+     */
     static double secondsSinceBoot() {
         try {
             long ownTicks = Stream.concat(
@@ -27,7 +30,10 @@ final class ExternalCpuTime {
         }
     }
 
-    /** All but idle time, from the first line: user, nice, system, idle, iowait, irq, softirq, steal. */
+    /**
+     * Sums all columns of the first line except idle and iowait. The columns are user, nice, system, idle, iowait, irq,
+     * softirq and steal.
+     */
     private static long busyTicks(List<String> lines) {
         long[] ticks = Arrays.stream(lines.get(0).replaceFirst("cpu +", "").split(" ", -1))
                 .mapToLong(Long::parseLong)
@@ -35,7 +41,10 @@ final class ExternalCpuTime {
         return ticks[0] + ticks[1] + ticks[2] + ticks[5] + ticks[6] + ticks[7];
     }
 
-    /** Time of a process and of its children that have ended; its name, which comes first, may have blanks. */
+    /**
+     * Returns the CPU ticks of a process and its terminated children. The process name precedes the numbers and may
+     * contain spaces.
+     */
     private static long parseProcessTicks(String statLine) {
         String afterName = statLine.substring(statLine.lastIndexOf(')') + 2);
         return Arrays.stream(afterName.split(" ", -1))

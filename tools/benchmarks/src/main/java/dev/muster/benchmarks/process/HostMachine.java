@@ -12,11 +12,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What a process asks of the machine it runs on. */
+/** Queries the machine and the current process for hardware details, CPU time, heap usage and free ports. */
 public final class HostMachine {
     private HostMachine() {}
 
-    /** Which machine and which Java this is, for whoever reads figures later. */
+    /**
+     * Returns a one-line description of the hardware, operating system and Java version, which is saved with the
+     * results.
+     */
     public static String describe() {
         return "%d processors%s, %d GiB, %s %s, Java %s"
                 .formatted(
@@ -28,12 +31,12 @@ public final class HostMachine {
                         Runtime.version());
     }
 
-    /** The processor time this process has used so far, in nanoseconds. The kernel counts in steps of about 10 ms. */
+    /** Returns the CPU time that this process has used so far. The kernel counts it in steps of about 10 ms. */
     public static long processCpuNanos() {
         return osBean().getProcessCpuTime();
     }
 
-    /** Bytes of the heap in use after full collections that no longer free anything. */
+    /** Runs full collections until the heap stops shrinking, and returns the bytes in use. */
     public static long liveHeapBytes() {
         long used = heapBytesAfterGc();
         for (int attempt = 0; attempt < 5; attempt++) {
@@ -46,7 +49,7 @@ public final class HostMachine {
         return used;
     }
 
-    /** Ports of the loopback interface that were free just now, all different. */
+    /** Returns distinct loopback ports that were free at the time of the call. */
     public static List<Integer> freePorts(int count) {
         List<ServerSocket> sockets = new ArrayList<>();
         try {
@@ -68,7 +71,7 @@ public final class HostMachine {
         return (com.sun.management.OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
     }
 
-    /** Linux tells; elsewhere the architecture has to do. */
+    /** Returns the CPU model from {@code /proc/cpuinfo}, or empty on systems other than Linux. */
     private static Optional<String> processorName() {
         try (Stream<String> lines = Files.lines(Path.of("/proc/cpuinfo"))) {
             return lines.filter(line -> line.startsWith("model name"))

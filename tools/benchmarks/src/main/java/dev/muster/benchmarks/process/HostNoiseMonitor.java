@@ -7,8 +7,8 @@ import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Watches the machine while a case runs: how much of its processors went to others, whether it stood still, and whether it became
- * slower. Says so in any case, and loudly where figures should be read as ratios only.
+ * Monitors the machine while a case runs: the CPU share of other processes, stalls, and changes in speed. Every run
+ * reports these values, with a warning if they make the absolute results unreliable.
  */
 public final class HostNoiseMonitor implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
@@ -23,7 +23,7 @@ public final class HostNoiseMonitor implements AutoCloseable {
 
     private HostNoiseMonitor() {}
 
-    /** Begins to watch. */
+    /** Creates a monitor and starts its background thread. */
     public static HostNoiseMonitor start() {
         HostNoiseMonitor monitor = new HostNoiseMonitor();
         monitor.thread.setDaemon(true);
@@ -31,7 +31,7 @@ public final class HostNoiseMonitor implements AutoCloseable {
         return monitor;
     }
 
-    /** What was seen, from the beginning until now. */
+    /** Returns the noise observed since the monitor was started. */
     public NoiseReport report() {
         double availableCpuSeconds =
                 (System.nanoTime() - startNanos) / 1e9 * Runtime.getRuntime().availableProcessors();
@@ -57,7 +57,7 @@ public final class HostNoiseMonitor implements AutoCloseable {
         }
     }
 
-    /** How long a fixed amount of work takes: the best of some tries, as each can be interrupted. */
+    /** Times a fixed computation and returns the best of five attempts, because any one of them may be preempted. */
     private static long timeReferenceWork() {
         long best = Long.MAX_VALUE;
         long sum = 0;
@@ -72,20 +72,20 @@ public final class HostNoiseMonitor implements AutoCloseable {
             sum += state;
             best = Math.min(best, System.nanoTime() - fromNanos);
         }
-        // The sum is used, or the compiler would leave out the work.
+        // Use the sum so that the JIT compiler cannot eliminate the loop.
         return sum == 0 ? best + 1 : best;
     }
 
     /**
-     * What a watch has seen.
+     * The interference that was observed during a run.
      *
-     * @param externalCpuShare which part of all processor time went to processes that the benchmark has not started, and to other machines on
-     *     the same hardware; 0 where the system does not tell
-     * @param stallSeconds the longest time in which a thread with next to nothing to do did not run
-     * @param slowdown how much longer the same work takes than at the beginning
+     * @param externalCpuShare the fraction of the available CPU time used by unrelated processes and other virtual
+     *     machines; 0 if unknown
+     * @param stallSeconds the longest delay in scheduling an almost idle thread
+     * @param slowdown the duration of a fixed computation now, divided by its duration at the start
      */
     public record NoiseReport(double externalCpuShare, double stallSeconds, double slowdown) {
-        /** In one or two sentences. */
+        /** Returns a summary line, followed by a warning if the run was disturbed. */
         public List<String> lines() {
             List<String> lines = new ArrayList<>();
             lines.add(String.format(

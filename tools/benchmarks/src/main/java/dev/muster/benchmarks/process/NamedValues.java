@@ -5,7 +5,10 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** Named values in one line, {@code rate=12.5 sent=100}: how parent and child speak. Immutable; values have no blanks. */
+/**
+ * Key-value pairs on one line, such as {@code rate=12.5 sent=100}, which carry the parameters and results of commands
+ * between parent and child. Values must not contain spaces. Immutable.
+ */
 public final class NamedValues {
     private static final NamedValues EMPTY = new NamedValues(Map.of());
 
@@ -15,12 +18,11 @@ public final class NamedValues {
         this.values = values;
     }
 
-    /** No values. */
     public static NamedValues empty() {
         return EMPTY;
     }
 
-    /** Reads what {@link #toString} wrote. */
+    /** Parses the format of {@link #toString}. */
     public static NamedValues parse(String line) {
         NamedValues parsed = EMPTY;
         for (String pair : line.trim().split(" +", -1)) {
@@ -32,14 +34,13 @@ public final class NamedValues {
         return parsed;
     }
 
-    /** These and one more. */
+    /** Returns a copy with the given value added or replaced. Doubles are written with three decimals. */
     public NamedValues with(String name, Object value) {
         Map<String, String> copy = new LinkedHashMap<>(values);
         copy.put(name, value instanceof Double number ? String.format(Locale.ROOT, "%.3f", number) : value.toString());
         return new NamedValues(Collections.unmodifiableMap(copy));
     }
 
-    /** The value as text. */
     public String getString(String name) {
         String value = values.get(name);
         if (value == null) {
@@ -48,12 +49,10 @@ public final class NamedValues {
         return value;
     }
 
-    /** The value as a whole number. */
     public int getInt(String name) {
         return Integer.parseInt(getString(name));
     }
 
-    /** The value as a number. */
     public double getDouble(String name) {
         return Double.parseDouble(getString(name));
     }

@@ -5,11 +5,11 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.remote.artery.RemoteInstrument;
 import org.jspecify.annotations.Nullable;
 
-/** Is told of each message that Pekko's remoting sends, and adds nothing to it. */
+/** A Pekko remote instrument that observes every outgoing message without adding metadata to it. */
 public abstract class SentMessageInstrument extends RemoteInstrument {
     private static final byte IDENTIFIER = 17;
 
-    /** Called with each message, on the thread that sends it; {@code bytes} are those of the message with its headers. */
+    /** Called on the sending thread for each message. {@code bytes} is its size including headers. */
     protected abstract void onMessageSent(Object message, int bytes);
 
     @Override

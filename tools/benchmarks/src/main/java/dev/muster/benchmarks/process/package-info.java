@@ -1,4 +1,4 @@
-/** JVMs that a benchmark starts, commands over their standard streams, and what they cost. */
+/** Starts child JVMs, sends them commands over their standard streams, and measures the resources they use. */
 @NullMarked
 package dev.muster.benchmarks.process;
 

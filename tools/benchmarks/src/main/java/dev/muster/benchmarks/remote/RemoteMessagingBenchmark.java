@@ -25,12 +25,13 @@ import java.util.OptionalInt;
 import java.util.Set;
 
 /**
- * Messages from one JVM to entities that all live in another, over loopback. First as many as go, told and asked; then asks
- * at a fixed rate, for the delays: at half of what the subject itself can do, and at half of what the slowest can do.
+ * The {@code remote} case. One JVM sends messages over the loopback interface to entities that are all hosted by
+ * another. It first measures the maximum throughput of tells and asks. It then measures ask latency at two fixed rates:
+ * half of the subject's own throughput, and half of the slowest subject's.
  */
 public final class RemoteMessagingBenchmark {
     private static final int SHARDS = 256;
-    /** Below the 3072 messages beyond which Artery drops. */
+    /** Stays below the 3072 queued messages at which Artery starts to drop them. */
     private static final int TELL_WINDOW = 2048;
 
     private static final int ASK_WINDOW = 64;
@@ -51,7 +52,7 @@ public final class RemoteMessagingBenchmark {
         this.roundDuration = Duration.ofSeconds(options.intValue("seconds", new Defaults("4", "1"), 600));
     }
 
-    /** Runs all cells of the table in each of the forks. */
+    /** Measures every load configuration in each fork. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         RemoteMessagingBenchmark benchmark = new RemoteMessagingBenchmark(options, sheet);
         BenchCluster.describeMachineAndPekko(sheet);
@@ -175,7 +176,7 @@ public final class RemoteMessagingBenchmark {
         sheet.add(cell, "p99.9 us", cluster.label(), result.getDouble("p999"));
     }
 
-    /** A shard that has moved to the sender's node would flatter whoever moved it. */
+    /** A shard that moved to the sender's node would inflate the subject's results. */
     private static void requireAllEntitiesRemote(BenchCluster cluster) throws IOException, InterruptedException {
         int localEntities = cluster.child(0)
                 .ask("count-not-in", receiverPidParams(cluster), COMMAND_TIMEOUT)

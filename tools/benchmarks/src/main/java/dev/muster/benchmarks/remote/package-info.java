@@ -1,4 +1,4 @@
-/** Messages from one JVM to another. */
+/** Measures messaging throughput and latency between two JVMs. */
 @NullMarked
 package dev.muster.benchmarks.remote;
 

@@ -11,16 +11,17 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What is known of one case.
+ * The section of the results page for one case.
  *
- * @param runs those that the figures are from
- * @param figures in the order in which they were measured first
+ * @param caseName the name of the case
+ * @param runs the runs that the figures come from
+ * @param figures the figures, in the order in which they were first measured
  */
 record ReportSection(String caseName, List<BenchRun> runs, List<Figure> figures) {
     /**
-     * Takes the newest of each figure, and forgets the runs that have none of them.
+     * Keeps the newest version of each figure and drops the runs that contribute none.
      *
-     * @param runs in the order in which they began
+     * @param runs the runs of the case, ordered by start time
      */
     static ReportSection of(String caseName, List<BenchRun> runs) {
         Map<String, Figure> newest = new LinkedHashMap<>();
@@ -31,14 +32,14 @@ record ReportSection(String caseName, List<BenchRun> runs, List<Figure> figures)
         return new ReportSection(caseName, contributingRuns, List.copyOf(newest.values()));
     }
 
-    /** Everybody who was measured. */
+    /** Returns all subjects that appear in any figure. */
     List<String> subjects() {
         Set<String> subjects = new LinkedHashSet<>();
         figures().forEach(figure -> subjects.addAll(figure.rounds().keySet()));
         return List.copyOf(subjects);
     }
 
-    /** As Markdown. */
+    /** Renders the table, the link to the chart, and the command and notes of each run. */
     String toMarkdown(String chartPath) {
         StringBuilder text = new StringBuilder("### " + caseName + "\n\n");
         List<String> subjects = subjects();
@@ -64,7 +65,10 @@ record ReportSection(String caseName, List<BenchRun> runs, List<Figure> figures)
         return text.toString();
     }
 
-    /** With the ratio of the first subject to this one, where there is one to speak of. */
+    /**
+     * Formats the subject's median and range, followed by the ratio of the first subject to this one if that is
+     * defined.
+     */
     private static String formatCell(Figure figure, String subject) {
         if (!figure.rounds().containsKey(subject)) {
             return "";

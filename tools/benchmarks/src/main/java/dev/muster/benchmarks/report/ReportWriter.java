@@ -13,19 +13,24 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Writes the figures of all runs that were kept into a page, below the text that people have written, and a chart for each case beside it. */
+/**
+ * Writes the results of all saved runs into a Markdown page, below its introduction, and writes one SVG chart per case
+ * next to the page.
+ */
 public final class ReportWriter {
-    /** Everything below this line is replaced. */
+    /** Everything below this line of the page is regenerated. */
     static final String GENERATED_MARKER = "<!-- What follows is written by ./muster bench report. -->";
 
     private ReportWriter() {}
 
     /**
-     * Replaces the figures of a page. Those of a case without a run stay if they are from the same machine.
+     * Regenerates the results on the page. A case without a saved run keeps its section if that was measured on the
+     * same machine.
      *
-     * @param resultsDirectory where the runs are
-     * @param page has a line that says where figures begin
-     * @throws IllegalArgumentException with a sentence for the user if there are no runs, or those of different machines
+     * @param resultsDirectory the directory with the saved runs
+     * @param page the Markdown file, which must contain the marker line
+     * @throws IllegalArgumentException if there are no runs, the runs come from different machines, or the marker is
+     *     missing; the message is meant for the user
      */
     public static void write(Path resultsDirectory, Path page) throws IOException {
         List<BenchRun> runs = readRuns(resultsDirectory);
@@ -54,7 +59,9 @@ public final class ReportWriter {
         Files.writeString(page, figures);
     }
 
-    /** The chapters that a page has by now, by case; none if they are from another machine. */
+    /**
+     * Returns the sections already on the page, keyed by case name, or none if they were measured on another machine.
+     */
     private static SortedMap<String, String> existingSections(String figures, String machine) {
         SortedMap<String, String> cases = new TreeMap<>();
         if (figures.contains("\n" + machine + ".")) {
@@ -65,7 +72,7 @@ public final class ReportWriter {
         return cases;
     }
 
-    /** Cases in the order of their names. */
+    /** Groups the runs into one section per case, ordered by case name. */
     static List<ReportSection> buildSections(List<BenchRun> runs) {
         Map<String, List<BenchRun>> cases = new LinkedHashMap<>();
         runs.stream()
@@ -88,7 +95,7 @@ public final class ReportWriter {
                 }
             }
         }
-        // The page is about this build and its peers, not about another checkout.
+        // Runs that compare with another checkout do not belong on the page, which describes this build.
         runs.removeIf(run -> run.figures().isEmpty() || run.command().contains(" --before "));
         if (runs.isEmpty()) {
             throw new IllegalArgumentException(

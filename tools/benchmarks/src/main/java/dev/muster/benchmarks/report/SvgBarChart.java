@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Bars of the medians of one case as SVG, with a line from the lowest to the highest round. Each figure has a scale of its own, as their units
- * differ: its longest bar is as wide as the chart.
+ * Renders the medians of one case as an SVG bar chart, with a line from the lowest to the highest round. The units
+ * differ, so each figure has its own scale, on which its highest value spans the full width.
  */
 final class SvgBarChart {
     private static final List<String> COLORS = List.of("#0f766e", "#c2410c", "#a16207", "#6b7280");
@@ -24,7 +24,7 @@ final class SvgBarChart {
         this.subjects = subjects;
     }
 
-    /** The chart of some figures. */
+    /** Returns the SVG document. The position of a subject in {@code subjects} determines its color. */
     static String render(List<Figure> figures, List<String> subjects) {
         SvgBarChart chart = new SvgBarChart(subjects);
         figures.forEach(chart::drawFigure);
@@ -67,7 +67,7 @@ final class SvgBarChart {
         y += BAR_HEIGHT;
     }
 
-    /** What never came has the whole width. */
+    /** An infinite value, which marks a timeout, gets the full width. */
     private static double barWidth(double value, double scaleMax) {
         return scaleMax <= 0 ? 0 : Math.min(1, Math.max(0, value) / scaleMax) * BAR_WIDTH;
     }

@@ -1,4 +1,4 @@
-/** The page of what the cases have found: tables and charts, made from the runs that were kept. */
+/** Generates the tables and charts of the results page from saved runs. */
 @NullMarked
 package dev.muster.benchmarks.report;
 

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** A member of a Hazelcast cluster with its defaults, which finds the others by their addresses. */
+/** A Hazelcast member with default settings that discovers the other members from a list of addresses. */
 final class HazelcastMember implements RestartSubject.RunningNode {
-    /** What its manual advises for this Java. */
+    /** The JVM flags that Hazelcast's manual recommends for modular Java. */
     static final List<String> JVM_FLAGS = List.of(
             "--add-modules=java.se",
             "--add-exports=java.base/jdk.internal.ref=ALL-UNNAMED",
@@ -57,7 +57,7 @@ final class HazelcastMember implements RestartSubject.RunningNode {
         instance.shutdown();
     }
 
-    /** Runs where the entry lives. */
+    /** Increments an entry on the member that owns it. */
     private static final class Add implements EntryProcessor<String, Long, Long> {
         private static final long serialVersionUID = 1;
 

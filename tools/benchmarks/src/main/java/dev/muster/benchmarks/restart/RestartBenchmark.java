@@ -15,8 +15,9 @@ import java.util.DoubleSummaryStatistics;
 import java.util.List;
 
 /**
- * What callers wait while something happens to a node: all other nodes ask entities at a fixed rate. And what they wait after all nodes have started at
- * once, when one asks new entities, one after the other; or after one node has started, when it asks many at once.
+ * The {@code restart} case. Measures the latency of fixed-rate asks from the other nodes while a node is killed,
+ * paused, restarted or leaves. It also measures the first requests after startup: sequential asks to new entities after
+ * all nodes have started together, and a burst of asks on a single new node.
  */
 public final class RestartBenchmark {
     private static final List<String> MODES = List.of("burst", "silence", "start", "quiet", "leave", "restart", "kill");
@@ -24,7 +25,7 @@ public final class RestartBenchmark {
     private static final int NODES = 3;
     private static final int MANY_NODES = 5;
     private static final List<Integer> PAUSED_NODES = List.of(3, 4);
-    /** Calls are under way when it happens. */
+    /** The delay before the disruption, so that requests are already in flight when it starts. */
     private static final Duration DISRUPTION_DELAY = Duration.ofSeconds(1);
 
     private final ResultSheet sheet;
@@ -43,7 +44,7 @@ public final class RestartBenchmark {
         this.settle = Duration.ofSeconds(options.intValue("settle", new Defaults("8", "2"), 600));
     }
 
-    /** Each round has a new cluster of each subject. */
+    /** Starts new clusters for each subject in every round. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         RestartBenchmark benchmark = new RestartBenchmark(options, sheet);
         BenchCluster.describeMachineAndPekko(sheet);
@@ -86,7 +87,10 @@ public final class RestartBenchmark {
         }
     }
 
-    /** The same asks once more show what is left when code is compiled, shards have started and entities exist. */
+    /**
+     * Runs the asks twice. The second pass shows the time that remains once the code is compiled and the shards and
+     * entities are active.
+     */
     private void measureAfterStart(RestartSubject subject, RestartCluster cluster, String mode)
             throws IOException, InterruptedException {
         NamedValues results = cluster.ask(0, mode);
@@ -96,7 +100,7 @@ public final class RestartBenchmark {
         sheet.add(cell, "second pass ms", subject.label(), cluster.ask(0, mode).getDouble("all"));
     }
 
-    /** The figures are those of the caller that fared worst. */
+    /** Records the latencies of the worst-affected caller and the failures of all callers. */
     private void measureUnderLoad(RestartSubject subject, RestartCluster cluster, String mode)
             throws IOException, InterruptedException {
         cluster.restartStoppedNode();
@@ -139,7 +143,10 @@ public final class RestartBenchmark {
         void apply() throws IOException, InterruptedException;
     }
 
-    /** In a whole cluster that is in use, all but {@code affectedNodes} ask while {@code disruption} happens to these. */
+    /**
+     * Warms up the cluster, then sends asks from all unaffected nodes while the disruption is applied, and returns each
+     * caller's results.
+     */
     private List<NamedValues> runLoadDuring(
             RestartCluster cluster, List<Integer> affectedNodes, int loadSeconds, Disruption disruption)
             throws IOException, InterruptedException {

@@ -18,9 +18,11 @@ import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The nodes of one cluster, each in its own JVM, at addresses that they keep when they are restarted. */
+/**
+ * A cluster for the {@code restart} case, with one child JVM per node. A node keeps its address when it is restarted.
+ */
 final class RestartCluster implements AutoCloseable {
-    /** Code that has not run before has to run at once, and several JVMs share a few processors. */
+    /** Disables the C2 compiler, because a restart runs cold code while several JVMs share a few processors. */
     static final List<String> JVM_FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m");
 
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(3);
@@ -34,7 +36,7 @@ final class RestartCluster implements AutoCloseable {
     private final List<BenchProcess> children = new ArrayList<>();
     private OptionalInt stoppedNode = OptionalInt.empty();
 
-    /** Starts {@code nodes} nodes at once and waits until all are members. */
+    /** Starts {@code nodes} nodes concurrently and waits until all have joined. */
     RestartCluster(RestartSubject subject, int nodes, int shards, int entities, Profile profile)
             throws IOException, InterruptedException {
         this.subject = subject;
@@ -75,19 +77,19 @@ final class RestartCluster implements AutoCloseable {
         return BenchProcess.start(subject.label() + " " + nodeIndex, RestartNode.class, flags, params);
     }
 
-    /** Has each node ask all entities, so that these exist and it knows where. */
+    /** Asks all entities from every node, so that the entities are active and each node has cached their locations. */
     void warmUpEntities() throws IOException, InterruptedException {
         for (int nodeIndex = 0; nodeIndex < children.size(); nodeIndex++) {
             ask(nodeIndex, "fill");
         }
     }
 
-    /** Has a node do something and returns what it found. */
+    /** Runs a command on one node and returns its result. */
     NamedValues ask(int nodeIndex, String command) throws IOException, InterruptedException {
         return children.get(nodeIndex).ask(command, NamedValues.empty(), COMMAND_TIMEOUT);
     }
 
-    /** All other nodes ask entities at a fixed rate, for so long. */
+    /** Starts fixed-rate asks on all nodes except the excluded ones, and returns the nodes that are sending. */
     List<BenchProcess> startLoadExceptOn(List<Integer> excludedNodes, int asksPerSecond, int seconds)
             throws IOException {
         List<BenchProcess> callers = IntStream.range(0, children.size())
@@ -101,29 +103,31 @@ final class RestartCluster implements AutoCloseable {
         return callers;
     }
 
-    /** What a caller has found. */
+    /** Waits for the latency results of a sending node. */
     static NamedValues awaitResult(BenchProcess caller) throws InterruptedException {
         return caller.awaitReply(COMMAND_TIMEOUT);
     }
 
-    /** Ends a node at once. */
+    /** Kills a node with SIGKILL. */
     void kill(int nodeIndex) {
         children.get(nodeIndex).kill();
         stoppedNode = OptionalInt.of(nodeIndex);
     }
 
-    /** Holds a node still for good. */
+    /** Suspends a node and never resumes it. */
     void pause(int nodeIndex) throws IOException, InterruptedException {
         children.get(nodeIndex).pause();
     }
 
-    /** Has a node leave in good order, and waits until it has. */
+    /** Makes a node leave gracefully and waits until it has left. */
     void leave(int nodeIndex) throws IOException, InterruptedException {
         ask(nodeIndex, "leave");
         stoppedNode = OptionalInt.of(nodeIndex);
     }
 
-    /** Starts the node that has ended once more, and waits until it is a member; false if none has. */
+    /**
+     * Restarts the node that was last killed or left, and waits until it has joined. Returns false if there is none.
+     */
     boolean restartStoppedNode() throws IOException, InterruptedException {
         if (stoppedNode.isEmpty()) {
             return false;

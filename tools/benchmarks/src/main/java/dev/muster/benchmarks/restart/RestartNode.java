@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
-/** A node that asks, answers, and may be restarted. */
+/** The child JVM of the {@code restart} case. It hosts entities, sends requests to them and leaves on command. */
 public final class RestartNode {
     private static final int BURST = 20_000;
     private static final int WARM_UP_TIMEOUT_SECONDS = 10;
@@ -24,7 +24,7 @@ public final class RestartNode {
         this.entities = params.getInt("entities");
     }
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> new RestartNode(NamedValues.parse(arguments[0])).commands());
     }
@@ -44,7 +44,10 @@ public final class RestartNode {
                 });
     }
 
-    /** Asks each entity. This is not measured, so an ask that is lost while shards move is not waited for long. */
+    /**
+     * Asks every entity once. This is not measured, so a request that is lost while shards move is abandoned after a
+     * short timeout.
+     */
     private NamedValues warmUpEntities() {
         CompletableFuture.allOf(
                         LongStream.range(0, entities).mapToObj(this::askEntity).toArray(CompletableFuture[]::new))
@@ -54,7 +57,7 @@ public final class RestartNode {
         return NamedValues.empty();
     }
 
-    /** Asks so many times, and says after how many milliseconds the first and the last answer came. */
+    /** Sends {@code count} asks and returns the milliseconds until the first and the last reply. */
     private NamedValues timeAsks(int count, Consumer<CompletableFuture<?>> beforeNext) {
         long startNanos = System.nanoTime();
         CompletableFuture<Long> firstNanos = new CompletableFuture<>();

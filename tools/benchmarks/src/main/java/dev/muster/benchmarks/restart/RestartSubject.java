@@ -16,42 +16,39 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletionStage;
 
-/** Who is compared. */
+/** The systems that the {@code restart} case compares. */
 enum RestartSubject {
-    /** Muster's entities, in memory. */
+    /** Muster with in-memory entities. */
     MUSTER,
-    /** Muster's entities that store each change in one SQLite journal. */
+    /** Muster with event-sourced entities that share one SQLite journal. */
     STORED,
-    /** Pekko's classic shard region, in memory. */
+    /** Pekko's classic shard region with in-memory entities. */
     PEKKO,
-    /** An entry of Hazelcast's map with one backup, changed where it lives. */
+    /** A Hazelcast map with one backup, updated by an entry processor on the member that owns the key. */
     HAZELCAST;
 
-    /** One node of a cluster, as its callers see it. */
+    /** One running cluster node, reduced to the operations that the benchmark needs. */
     interface RunningNode {
-        /** Adds 1 to what has that key, wherever it lives. */
+        /** Adds 1 to the value with this key, on whichever node owns it. */
         CompletionStage<?> increment(String key);
 
-        /** Leaves in good order; returns when it is gone. */
+        /** Leaves the cluster gracefully and waits until the node has stopped. */
         void leave();
     }
 
-    /** The name in tables and on the command line. */
+    /** Returns the name used in result tables and on the command line. */
     String label() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The one with that label. */
     static RestartSubject fromLabel(String label) {
         return valueOf(label.toUpperCase(Locale.ROOT));
     }
 
-    /** All labels. */
     static List<String> labels() {
         return Arrays.stream(values()).map(RestartSubject::label).toList();
     }
 
-    /** What its JVMs are told. */
     List<String> jvmFlags() {
         return switch (this) {
             case MUSTER, STORED -> List.of();
@@ -60,7 +57,7 @@ enum RestartSubject {
         };
     }
 
-    /** Starts a node and returns when it is a member. */
+    /** Starts a node and waits until it has joined the cluster. */
     RunningNode startNode(NamedValues params) {
         BenchNodeConfig nodeConfig = BenchNodeConfig.fromParams(params);
         List<String> addresses = List.of(params.getString("places").split(",", -1));

@@ -1,4 +1,4 @@
-/** What callers wait while nodes are killed, leave, are restarted or start all at once. */
+/** Measures request latency while nodes are killed, leave, restart or start all at once. */
 @NullMarked
 package dev.muster.benchmarks.restart;
 

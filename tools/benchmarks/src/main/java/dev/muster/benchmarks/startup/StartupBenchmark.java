@@ -18,11 +18,11 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Launches the JVMs of a new cluster, all at once, until every member is Up and an entity has answered: wall seconds, and
- * the processor time and the memory that all of them have taken by then.
+ * The {@code startup} case. Launches all JVMs of a new cluster at once and waits until every member is Up and an entity
+ * has replied. It records the elapsed time, and the total CPU time and resident memory of the JVMs at that point.
  */
 public final class StartupBenchmark {
-    /** What favors a quick start; the collector that {@link BenchCluster#JVM_FLAGS} choose is taken back. */
+    /** JVM flags for a fast start. They override the garbage collector that {@link BenchCluster#JVM_FLAGS} selects. */
     private static final List<String> JVM_FLAGS =
             List.of("-XX:-UseG1GC", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xms256m", "-Xmx256m", "-Xmn85m");
 
@@ -33,7 +33,10 @@ public final class StartupBenchmark {
 
     private record StartupCost(double seconds, double cpuSeconds, double mebibytes) {}
 
-    /** Measures a new cluster of each subject and size in each round, after one of each subject that reads the jars into memory. */
+    /**
+     * Measures a new cluster for each subject, size and round. One unmeasured start per subject first loads the JAR
+     * files into the page cache.
+     */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         List<String> labels =
                 options.choices("subjects", Defaults.always("muster,typed"), SubjectKind.clusteredLabels());

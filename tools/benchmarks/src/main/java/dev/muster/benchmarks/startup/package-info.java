@@ -1,4 +1,4 @@
-/** From the start of processes to a cluster in which an entity answers, and what it costs. */
+/** Measures the time, CPU time and memory from process launch until a new cluster serves its first request. */
 @NullMarked
 package dev.muster.benchmarks.startup;
 

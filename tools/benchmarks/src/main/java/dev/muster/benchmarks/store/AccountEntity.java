@@ -7,28 +7,28 @@ import java.util.Collections;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** An entity that stores each sum that it gets. */
+/** An event-sourced entity that persists one event per payment. */
 @Wire("Account")
 public final class AccountEntity extends EventSourcedEntity<AccountEntity, Long, AccountEntity.Paid> {
-    /** Those that have left memory since their node started. */
+    /** The ids of the accounts in this JVM that have been passivated and not activated again. */
     static final Set<String> PASSIVATED_IDS = ConcurrentHashMap.newKeySet();
 
-    /** What an account is asked. */
+    /** The requests that an account accepts. Each returns the balance. */
     public sealed interface Command<R> extends Request<AccountEntity, R> permits Pay, PayMany, Balance {}
 
-    /** Stores one event. */
+    /** Persists one event. */
     public record Pay(long cents) implements Command<Long> {}
 
-    /** Stores so many events at once. */
+    /** Persists the given number of events in one write. */
     public record PayMany(int events) implements Command<Long> {}
 
-    /** Stores nothing. */
+    /** Returns the balance without persisting anything. */
     public record Balance() implements Command<Long> {}
 
-    /** What happened. */
+    /** The event that records a payment. */
     public record Paid(long cents) {}
 
-    /** An empty one. */
+    /** Creates an account with a balance of zero. */
     public AccountEntity() {
         super(0L);
         on(Pay.class, pay -> persist(new Paid(pay.cents())).thenReply(balance -> balance));

@@ -16,8 +16,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks many accounts to store an event, so many at once, and takes the time of each answer. An answer comes after the commit. The
- * longest pause is the longest time without any answer.
+ * Asks many accounts to persist one event per request, with a bounded number of requests in flight, and records the
+ * latency of each reply. A reply is sent only after the commit. The reported pause is the longest interval without any
+ * reply.
  */
 final class EventWriteLoad {
     private static final int MAX_REPLIES = 20_000_000;
@@ -32,7 +33,10 @@ final class EventWriteLoad {
         this.permits = new Semaphore(maxInFlight);
     }
 
-    /** Writes for {@code seconds}, to accounts whose ids begin with {@code prefix}. */
+    /**
+     * Writes for the duration given by the {@code seconds} parameter, to accounts whose ids start with the
+     * {@code prefix} parameter.
+     */
     static NamedValues run(Node node, NamedValues request) throws InterruptedException {
         int maxInFlight = request.getInt("window");
         List<EntityRef<AccountEntity>> accounts = IntStream.range(0, request.getInt("entities"))

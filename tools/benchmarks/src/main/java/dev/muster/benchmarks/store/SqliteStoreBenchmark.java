@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * How many events entities store in a second, in one JVM and in several that share a journal, and how long one takes to come back from
- * its events. The subjects are the ways in which the embedded journal can be told what writes are to survive.
+ * The {@code store} case. Measures the events persisted per second, by one JVM and by several that share a journal, and
+ * the time to recover an entity from its events. The subjects are the values of SQLite's {@code synchronous} setting.
  */
 public final class SqliteStoreBenchmark {
     private static final List<String> SUBJECTS = List.of("normal", "full", "off");
@@ -38,7 +38,6 @@ public final class SqliteStoreBenchmark {
         this.subjects = options.choices("subjects", new Defaults("normal,full", "normal"), SUBJECTS);
     }
 
-    /** Measures both. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         SqliteStoreBenchmark benchmark = new SqliteStoreBenchmark(options, sheet);
         BenchCluster.describeMachine(sheet);
@@ -58,7 +57,7 @@ public final class SqliteStoreBenchmark {
         }
     }
 
-    /** Each subject has a journal of its own, which grows from round to round. */
+    /** Each subject has its own journal, which grows from round to round. */
     private void measureWrites(int nodes, int entities) throws IOException, InterruptedException {
         String cell = nodes + " JVM, " + entities + " entities";
         List<JournalGroup> groups = new ArrayList<>();
@@ -133,7 +132,7 @@ public final class SqliteStoreBenchmark {
         }
     }
 
-    /** Nodes that share a journal. */
+    /** The child JVMs that share one journal, and the directory that contains it. */
     private record JournalGroup(String subject, Path directory, List<BenchProcess> children) implements AutoCloseable {
         static JournalGroup open(String subject, String workload, int nodes) throws IOException, InterruptedException {
             JournalGroup group =

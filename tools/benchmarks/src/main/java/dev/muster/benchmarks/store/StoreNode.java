@@ -8,14 +8,14 @@ import dev.muster.sharding.EntitySettings;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** A cluster of one node, which may share its journal with others. */
+/** The child JVM of the {@code store} case: a single-node cluster that may share its journal with other JVMs. */
 public final class StoreNode {
     private static final int EVENTS_PER_WRITE = 1000;
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(60);
 
     private StoreNode() {}
 
-    /** Entry point of the child. */
+    /** Runs in the child JVM and serves commands from the parent process. */
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> commands(NamedValues.parse(arguments[0])));
     }
@@ -48,7 +48,7 @@ public final class StoreNode {
         return NamedValues.empty();
     }
 
-    /** How long the first answer takes once the account has left memory. */
+    /** Waits until the account is passivated, then times a request that recovers it. */
     private static NamedValues timeRecovery(EntityRef<AccountEntity> account, String id) throws InterruptedException {
         while (!AccountEntity.PASSIVATED_IDS.contains(id)) {
             Thread.sleep(50);

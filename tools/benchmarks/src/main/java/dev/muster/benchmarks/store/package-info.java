@@ -1,4 +1,4 @@
-/** What the journal takes and gives back in a second. */
+/** Measures the write throughput and recovery time of the SQLite journal. */
 @NullMarked
 package dev.muster.benchmarks.store;
 

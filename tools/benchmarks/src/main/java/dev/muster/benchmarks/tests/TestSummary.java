@@ -21,9 +21,9 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
 /**
- * Reads the reports that Maven wrote of a build's tests, and prints the slowest tests, those that passed only when they ran again, and
- * those that were skipped, with the reason. The last module of a build runs it. It needs nothing but the JDK, so {@code .ci/run} can run it
- * from its source after a build that failed.
+ * Reads the Surefire and Failsafe reports of a build and prints the slowest tests, the tests that passed only on a
+ * rerun, and the skipped tests with their reasons. The last module of the build runs it. It depends only on the JDK, so
+ * {@code .ci/run} can run it from source after a failed build.
  *
  * <p>With {@code --require-smoke-tests} it instead checks that no integration test was skipped, for whatever reason.
  */
@@ -37,13 +37,13 @@ public final class TestSummary {
     private final List<TestResult> results = new ArrayList<>();
 
     /**
-     * One test.
+     * The result of one test.
      *
-     * @param suite its module and class
-     * @param name its method, after a dot; empty if the whole class is meant
-     * @param seconds how long it took
-     * @param flaky how it failed before it passed, if it did
-     * @param skipped why it did not run to its end, if it did not
+     * @param suite the module and the class
+     * @param name the method name with a leading dot, or empty if the result applies to the whole class
+     * @param seconds the duration
+     * @param flaky the failure message, if the test passed only on a rerun
+     * @param skipped the reason, if the test was skipped or aborted
      */
     private record TestResult(
             String suite, String name, double seconds, Optional<String> flaky, Optional<String> skipped) {}
@@ -53,8 +53,8 @@ public final class TestSummary {
     /**
      * Prints the summary.
      *
-     * @param arguments the folder of the checkout; when the build began, in ISO 8601, so that reports of earlier ones do not count;
-     *     optionally {@code --require-smoke-tests}
+     * @param arguments the checkout directory; the start time of the build in ISO 8601, so that older reports are
+     *     ignored; and optionally {@code --require-smoke-tests}
      * @throws IOException if a report cannot be read
      */
     public static void main(String[] arguments) throws IOException {
@@ -79,7 +79,7 @@ public final class TestSummary {
         return !tests.isEmpty() && skipped.isEmpty();
     }
 
-    /** Prints what was reported below {@code root} since {@code buildStart}. */
+    /** Prints the summary of the reports under {@code root} that were written since the build started. */
     static void print(Path root, Instant buildStart, PrintStream out) throws IOException {
         read(root, buildStart, directory -> true).print(out);
     }
@@ -138,7 +138,7 @@ public final class TestSummary {
         }
     }
 
-    /** Reads up to the end of the test's element. */
+    /** Parses a {@code testcase} element and consumes it up to its end tag. */
     private static TestResult parseTestCase(String module, XMLStreamReader xml) throws XMLStreamException {
         String type = attribute(xml, "classname");
         String method = attribute(xml, "name");
@@ -159,7 +159,10 @@ public final class TestSummary {
         return new TestResult(suite, method.isEmpty() ? "" : "." + method, seconds, flaky, skipped);
     }
 
-    /** The first lines that say what was thrown. A report has it as an attribute, or in front of the stack. Reads up to the end of the element. */
+    /**
+     * Returns the first lines of the exception message, which is either an attribute or precedes the stack trace.
+     * Consumes the element up to its end tag.
+     */
     private static String parseReason(XMLStreamReader xml) throws XMLStreamException {
         String element = xml.getLocalName();
         String type = attribute(xml, "type");

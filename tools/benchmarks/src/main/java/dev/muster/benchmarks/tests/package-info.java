@@ -1,4 +1,4 @@
-/** What the tests of a build took, and which of them say less than "passed". */
+/** Summarizes the slowest, flaky and skipped tests of a build. */
 @NullMarked
 package dev.muster.benchmarks.tests;
 
