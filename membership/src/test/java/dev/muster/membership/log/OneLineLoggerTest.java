@@ -52,7 +52,7 @@ class OneLineLoggerTest {
             assertThat(line.getThrowableProxy().getMessage()).isEqualTo("java.lang.IllegalStateException: no\\nmore");
             assertThat(line.getThrowableProxy().getStackTraceElementProxyArray())
                     .isNotEmpty();
-            assertThat(line.getCallerData()[0].getMethodName()).isEqualTo("a_failure_comes_with_its_stack");
+            assertThat(line.getCallerData()[0].getMethodName()).isEqualTo("logs_an_exception_with_its_stack_trace");
         });
     }
 }

@@ -188,7 +188,7 @@ class ConsumerKitTest {
 
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> mails.read(ann))
-                .withMessageContaining("[Order|ann] had 1 events and has 0");
+                .withMessageContaining("[Order|ann] had 1 events but now has 0");
     }
 
     private static DataSource database(Path folder) throws SQLException {

@@ -19,9 +19,12 @@ public final class Cart extends EventSourcedEntity<Cart, Cart.Total, Cart.Added>
 
     Cart(Prices prices) {
         super(new Total(0, 0));
-        on(Add.class, add -> prices.contains(add.item())
-                ? persist(new Added(add.item(), prices.centsFor(add.item()))).thenReply(total -> total)
-                : reject("there is no such item"));
+        on(
+                Add.class,
+                add -> prices.contains(add.item())
+                        ? persist(new Added(add.item(), prices.centsFor(add.item())))
+                                .thenReply(total -> total)
+                        : reject("there is no such item"));
         on(Show.class, show -> reply(state()));
     }
 

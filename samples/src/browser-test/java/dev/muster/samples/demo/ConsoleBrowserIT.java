@@ -122,7 +122,8 @@ class ConsoleBrowserIT {
         assertThat(page.locator("#connection")).containsText("Live");
 
         proxy.be(ReverseProxy.Mode.UNAVAILABLE);
-        assertThat(page.locator("#lost")).containsText("connection to the node: it returned HTTP 503. The data shown is from");
+        assertThat(page.locator("#lost"))
+                .containsText("connection to the node: it returned HTTP 503. The data shown is from");
         assertThat(page.locator("#lost")).isVisible();
         proxy.be(ReverseProxy.Mode.PASSING);
 
@@ -156,8 +157,11 @@ class ConsoleBrowserIT {
         assertThat(page.locator("#toggle")).isFocused();
         assertThat(page.evaluate("document.documentElement.scrollWidth - document.documentElement.clientWidth"))
                 .isEqualTo(0);
-        assertThat(page.evaluate("getComputedStyle(document.body).backgroundColor")).isNotEqualTo(light);
-        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "console-phone.png")).setFullPage(true));
+        assertThat(page.evaluate("getComputedStyle(document.body).backgroundColor"))
+                .isNotEqualTo(light);
+        page.screenshot(new Page.ScreenshotOptions()
+                .setPath(Path.of("target", "console-phone.png"))
+                .setFullPage(true));
         assertThat(CHROMIUM.complaints()).isEmpty();
     }
 

@@ -59,7 +59,8 @@ class ConsoleFaultsBrowserIT {
             assertThat(atCut.locator("#lost")).containsText("Lost the connection to the node: it is not responding.");
             screenshot(atCut, "console-lost.png");
             Pattern decision = Pattern.compile("downed " + Pattern.quote(address(cut)) + ", as .* of 3 members");
-            atStays.waitForCondition(() -> decision.matcher(decisions(atStays) + decisions(atKilled)).find());
+            atStays.waitForCondition(() ->
+                    decision.matcher(decisions(atStays) + decisions(atKilled)).find());
 
             cluster.network().heal();
             cluster.startAgainThoseThatEndedByThemselves();
@@ -92,6 +93,7 @@ class ConsoleFaultsBrowserIT {
     }
 
     private static void screenshot(Page page, String name) {
-        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", name)).setFullPage(true));
+        page.screenshot(
+                new Page.ScreenshotOptions().setPath(Path.of("target", name)).setFullPage(true));
     }
 }

@@ -80,7 +80,7 @@ final class ReminderRunner {
         EncodedReply answer = deferred.answer();
         Object sent = typeContext.outboxSender().decodeMessage(message);
         List<BehaviorOutput> outputs = instance.observeHandler(
-                EncodedReply.class,
+                ReplyRunner.Answer.class,
                 due.trace(),
                 () -> answer.status() == ReplyStatus.SUCCESS
                         ? behavior.receiveReply(

@@ -8,7 +8,6 @@ import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.delivery.Outbox;
 import dev.muster.sharding.entity.MessageRelay.SendOutcome;
 import dev.muster.sharding.observation.EntityStep.Result;
-import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.ReplyStatus;
 import java.util.List;
 import java.util.function.Function;
@@ -25,6 +24,9 @@ final class ReplyRunner {
     private static final String FORWARDER_TYPE = "muster-forwarder";
 
     private final EntityTypeContext typeContext;
+
+    /** Stands for a reply in metrics and spans. Its simple name is the documented value of the {@code request} tag. */
+    interface Answer {}
 
     ReplyRunner(EntityTypeContext typeContext) {
         this.typeContext = typeContext;
@@ -120,7 +122,7 @@ final class ReplyRunner {
         }
         Object request = typeContext.outboxSender().decodeMessage(message);
         List<BehaviorOutput> outputs =
-                instance.observeHandler(EncodedReply.class, message.trace(), () -> handler.apply(request));
+                instance.observeHandler(Answer.class, message.trace(), () -> handler.apply(request));
         if (outputs == null) {
             instance.endObservation(Result.SUCCESS, null);
             return false;
