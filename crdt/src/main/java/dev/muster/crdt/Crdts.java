@@ -255,7 +255,7 @@ public final class Crdts implements Values, AutoCloseable {
      * sessions.
      *
      * @param topic the name of the topic; 1 byte to 1 KiB in UTF-8
-     * @throws IllegalArgumentException if the name is empty, too long, or contains U+0000
+     * @throws IllegalArgumentException if the name is empty, too long, not valid Unicode, or contains U+0000
      */
     public Presence presence(String topic) {
         return topics.topic(topic);

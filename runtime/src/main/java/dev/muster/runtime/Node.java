@@ -67,8 +67,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * it with {@link #close}:
  *
  * <pre>{@code
- * try (Node node = Node.named("demo").seeds("127.0.0.1:17355").entity(Counter.class, Counter::new).start()) {
- *     node.entity(Counter.class, "visits").ask(new Counter.Add(1));
+ * try (Node node = Node.named("demo").entity(Counter.class, Counter::new).start()) {
+ *     node.entity(Counter.class, "visits").await(new Counter.Add(1));
  *     node.counters().get("clicks").increment();
  * }
  * }</pre>
@@ -284,7 +284,7 @@ public final class Node implements AutoCloseable {
      * Keep the returned object if you read it often, because it caches the decoded sessions.
      *
      * @param topic the name of the topic, 1 byte to 1 KiB in UTF-8
-     * @throws IllegalArgumentException if the name is empty or too long
+     * @throws IllegalArgumentException if the name is empty, too long, not valid Unicode, or contains U+0000
      */
     public Presence presence(String topic) {
         return components.crdts().presence(topic);
@@ -631,7 +631,8 @@ public final class Node implements AutoCloseable {
          * event takes effect exactly once, even if nodes fail.
          *
          * <pre>{@code
-         * .consumer("bills", Order.class, (event, to) -> to.send(Bill.class, event.event().customer(), new Bill.Add(event.event().cents())))
+         * .consumer("bills", Order.class, (event, to) ->
+         *         to.send(Bill.class, event.event().customer(), new Bill.Add(event.event().cents())))
          * }</pre>
          *
          * <p>The events of one entity arrive in order. If the function throws, the event is retried after a backoff,

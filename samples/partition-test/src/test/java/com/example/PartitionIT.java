@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 @ClusterTest(nodes = 3, faults = FaultKind.PARTITION)
 class PartitionIT {
     @Test
-    void what_both_sides_count_during_a_partition_adds_up_after_it(Cluster cluster) {
+    void increments_from_both_sides_add_up_after_the_partition_heals(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode alone = cluster.node("n3");
 

@@ -217,7 +217,9 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * <pre>{@code
      * public record Approve(String by) implements Request<Purchase, Void> {}
      *
-     * waitFor("approval", Approve.class).keep((plan, approve) -> plan.approvedBy(approve.by())).within(Duration.ofDays(7));
+     * waitFor("approval", Approve.class)
+     *         .keep((plan, approve) -> plan.approvedBy(approve.by()))
+     *         .within(Duration.ofDays(7));
      * }</pre>
      *
      * <p>A signal that arrives before its step is stored, and {@link WorkflowStep#keep} receives it when the workflow

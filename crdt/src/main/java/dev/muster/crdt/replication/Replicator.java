@@ -164,7 +164,7 @@ public final class Replicator {
     }
 
     /**
-     * Starts waiting until enough members have all of this node's writes so far. {@link #drainOutcomes()} returns the
+     * Starts waiting until enough members have all of this node's writes so far. {@link #drainOutcomes} returns the
      * outcome.
      */
     public void requestFlush(long nowNanos, long requestId, Level level, Duration timeout) {
@@ -181,14 +181,14 @@ public final class Replicator {
 
     /**
      * Starts waiting until this node has all writes to the shard that enough members have observed.
-     * {@link #drainOutcomes()} returns the outcome.
+     * {@link #drainOutcomes} returns the outcome.
      */
     public void requestRead(long nowNanos, long requestId, Level level, Duration timeout, int shard) {
         quorumRequests.addRead(nowNanos, requestId, level, nowNanos + timeout.toNanos(), shard);
     }
 
     /**
-     * Starts waiting until this node has all writes that enough members have reported. {@link #drainOutcomes()} returns
+     * Starts waiting until this node has all writes that enough members have reported. {@link #drainOutcomes} returns
      * the outcome.
      */
     public void requestCatchUp(long nowNanos, long requestId, Level level, Duration timeout) {
@@ -196,7 +196,7 @@ public final class Replicator {
     }
 
     /**
-     * Starts waiting until this node has all writes that the token covers. {@link #drainOutcomes()} returns the
+     * Starts waiting until this node has all writes that the token covers. {@link #drainOutcomes} returns the
      * outcome.
      */
     public void requestCatchUp(long nowNanos, long requestId, SessionToken token, Duration timeout) {

@@ -12,8 +12,8 @@ final class Erasure {
     static final long TIMESTAMP_MICROS = 253_402_300_799_000_000L;
 
     /**
-     * An erased entity continues from the next multiple of this sequence number. Must equal {@code Lives.APART} in the
-     * sharding module.
+     * An erased entity continues from the next multiple of this sequence number. Must equal
+     * {@code EntityGenerations.GENERATION_SPACING} in the sharding module.
      */
     static final long GENERATION_SPAN = 1 << 20;
 

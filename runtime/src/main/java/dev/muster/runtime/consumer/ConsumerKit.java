@@ -30,7 +30,8 @@ import java.util.function.Function;
  * {@link EntityKit}s have stored.
  *
  * <pre>{@code
- * ConsumerKit<Order, Order.Placed> mails = ConsumerKit.of(Order.class, event -> mailer.send(event.key(), event.event()));
+ * ConsumerKit<Order, Order.Placed> mails =
+ *         ConsumerKit.of(Order.class, event -> mailer.send(event.key(), event.event()));
  * order.ask(new Order.Place("ann", 500));
  * mails.read(order);
  * mails.restart();

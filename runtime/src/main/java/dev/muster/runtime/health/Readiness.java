@@ -10,7 +10,8 @@ import java.util.function.Supplier;
  * {@code muster_ready}. A node registers its built-in checks, and an application can add more:
  *
  * <pre>{@code
- * node.readiness().require("cache-warm", () -> cache.isWarm() ? Optional.empty() : Optional.of("the cache is loading"));
+ * node.readiness().require("cache-warm", () ->
+ *         cache.isWarm() ? Optional.empty() : Optional.of("the cache is loading"));
  * }</pre>
  *
  * <p>Results are not cached: every query runs all checks. This class is thread safe.

@@ -24,7 +24,7 @@ class CartTest {
     }
 
     @Test
-    void a_cart_takes_only_what_has_a_price() {
+    void a_cart_rejects_an_item_without_a_price() {
         assertThatThrownBy(() -> carts.get("bob").await(new Cart.Add("moon"))).isInstanceOf(RequestRejected.class);
     }
 }

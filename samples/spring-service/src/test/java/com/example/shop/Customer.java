@@ -5,13 +5,13 @@ import java.net.URI;
 import java.net.http.HttpRequest;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Adds tea to a cart of its own through one process, until it is told to stop or the process no longer answers. */
+/** A client that keeps adding tea to its own cart through one process, until it is stopped or the connection fails. */
 final class Customer {
     static final String TEA = "{\"item\":\"tea\"}";
 
     final String cart;
     final AtomicInteger acknowledged = new AtomicInteger();
-    /** Answers other than 200. */
+    /** The number of responses with a status other than 200. */
     final AtomicInteger failed = new AtomicInteger();
 
     private final Thread thread;

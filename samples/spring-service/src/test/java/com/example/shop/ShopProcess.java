@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The fat jar, run as in production: with its settings in the environment. Its log is in {@code target}. */
+/**
+ * A process that runs the fat jar and, as in production, reads its settings from the environment. Its log is written to
+ * {@code target}.
+ */
 record ShopProcess(Process process, Path logFile) {
     static final HttpClient CLIENT =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -32,7 +35,7 @@ record ShopProcess(Process process, Path logFile) {
                         "--management.server.address=127.0.0.1",
                         "--management.server.port=0",
                         "--management.tracing.sampling.probability=0",
-                        // On a busy machine a process may stand still for seconds. A killed one is noticed at once anyway.
+                        // Tolerate long pauses on a busy machine. A killed process is still detected immediately.
                         "--muster.swim.local.suspicion.least=15s",
                         "--muster.downing.local.lease=15s",
                         "--spring.lifecycle.timeout-per-shutdown-phase=1h")
@@ -52,7 +55,7 @@ record ShopProcess(Process process, Path logFile) {
         return Files.readString(logFile);
     }
 
-    /** The port of the application and the management port, as far as they are open yet. */
+    /** Returns the application port and then the management port, omitting any that is not open yet. */
     List<String> ports() throws IOException {
         Matcher lines = PORT.matcher(log());
         return lines.results().map(line -> line.group(1)).toList();

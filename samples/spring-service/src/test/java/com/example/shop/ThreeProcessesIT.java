@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three processes of the fat jar on one SQLite file, with customers at each. */
+/** Runs three processes of the fat jar on one SQLite file, while customers send requests to each of them. */
 class ThreeProcessesIT {
     private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
 
@@ -41,7 +41,7 @@ class ThreeProcessesIT {
 
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void a_kill_loses_nothing_that_was_acknowledged_and_a_sigterm_fails_no_request(@TempDir Path data)
+    void a_kill_loses_no_acknowledged_writes_and_a_sigterm_does_not_fail_requests(@TempDir Path data)
             throws Exception {
         List<Integer> ports = freePorts();
         for (int port : ports) {
@@ -69,7 +69,7 @@ class ThreeProcessesIT {
         all.forEach(Customer::stop);
         for (Customer customer : all) {
             customer.awaitEnd();
-            // A request that failed, or had no answer, may have been stored or not.
+            // A request that failed or got no response may or may not have been stored.
             int acknowledged = customer.acknowledged.get();
             assertThat(itemsIn(last, customer)).isBetween(acknowledged, acknowledged + customer.failed.get() + 1);
         }
@@ -87,7 +87,10 @@ class ThreeProcessesIT {
         assertThat(get(shop.management("/actuator/prometheus")).body()).contains("muster_ask_total{");
     }
 
-    /** With the console open, and a request that has begun and ends only after the node could have left. */
+    /**
+     * Sends SIGTERM while the console is open and a request is in progress. The request is completed only after the
+     * node has had time to leave the cluster, and must still succeed.
+     */
     private static void stopInOrder(ShopProcess shop) throws Exception {
         URI cart = shop.application("/carts/slow");
         InputStream console = ShopProcess.CLIENT
@@ -115,7 +118,7 @@ class ThreeProcessesIT {
         console.close();
     }
 
-    /** Four at each process, in the order of the processes. */
+    /** Starts four customers for each process, and returns them in the order of the processes. */
     private static List<Customer> customers(String name, List<ShopProcess> shops) throws IOException {
         List<Customer> customers = new ArrayList<>();
         for (int i = 0; i < 4 * shops.size(); i++) {

@@ -55,7 +55,7 @@ record DemoState(
      *
      * @param tab the id of the tab, which is the same on every node
      * @param name its display name
-     * @param color its display color
+     * @param colour its display color
      * @param node the name of the node that serves it
      */
     record Tab(String tab, String name, String colour, String node) {}

@@ -7,7 +7,7 @@ import java.util.Map;
  * The display name and color that a browser tab sends when it connects.
  *
  * @param name 1 to {@value #MAX_NAME_LENGTH} characters, without control characters
- * @param color the color, as {@code #rrggbb}
+ * @param colour the color, as {@code #rrggbb}
  */
 record Guest(String name, String colour) {
     static final int MAX_NAME_LENGTH = 24;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * state:  phase (1 bit) | period active (1 bit) | threads in phase 1 (31 bits) | threads in phase 0 (31 bits)
- * idle --claim, take pending callbacks--&gt; claimed --flip phase--&gt; draining --old count is 0, run callbacks--&gt; idle
+ * idle --claim, take callbacks--&gt; claimed --flip phase--&gt; draining --old count is 0, run callbacks--&gt; idle
  * </pre>
  *
  * <p>Safety: a writer changes a volatile field and then calls {@link #afterGracePeriod}; a sender enters and then reads
