@@ -3,7 +3,7 @@ package dev.muster.testkit;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 
-/** What a table has ordered, in the release in which a cup cost 2. */
+/** The bill of one table, in the release in which a cup cost 2. */
 final class Bill extends EventSourcedEntity<Bill, Integer, Bill.Ordered> {
     static final int CUP = 2;
 

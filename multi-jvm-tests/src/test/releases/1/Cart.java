@@ -3,7 +3,7 @@ package dev.muster.suites;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 
-/** What a customer wants to buy, in the first release. */
+/** A shopping cart, as the first release defined it. */
 final class Cart extends EventSourcedEntity<Cart, Cart.Content, Cart.Changed> {
     sealed interface Command<R> extends Request<Cart, R> permits Put {}
 

@@ -19,7 +19,10 @@ import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that take from one counter, in simulation: never more than there is, whatever the network does, and all of it in the end. */
+/**
+ * Simulates nodes that take from one bounded counter. They never take more than was added, whatever the network does,
+ * and can eventually take all of it.
+ */
 class BoundedCounterTest {
     private static final Key STOCK = new Key("stock", Key.Type.BOUNDED_COUNTER);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -34,7 +37,7 @@ class BoundedCounterTest {
         node.store.write(STOCK.shard(), shard -> BoundedCounter.in(shard, STOCK).added(node.id.uid(), amount));
     }
 
-    /** Takes without asking anyone. */
+    /** Takes from the node's own rights, without requesting any from other nodes. */
     private static boolean takeHere(SimulatedCluster.Node node, long amount) {
         boolean[] isTaken = {false};
         node.store.write(STOCK.shard(), shard -> {
@@ -197,7 +200,7 @@ class BoundedCounterTest {
         }
     }
 
-    /** Random additions and takings on a bad network while nodes end and others start. */
+    /** Runs random additions and takes on a faulty network while nodes stop and others start. */
     private final class Sale {
         private final int seed;
         private final Random random;
@@ -215,7 +218,7 @@ class BoundedCounterTest {
                     .withDelay(Delay.between(MILLI, 100 * MILLI)));
         }
 
-        /** Ends with a network that has healed, and members that have become equal. */
+        /** Runs the schedule, then heals the network and checks that the members have converged. */
         void run(IntConsumer ending) {
             for (int step = 0; step < 80; step++) {
                 List<SimulatedCluster.Node> nodes = cluster.all();

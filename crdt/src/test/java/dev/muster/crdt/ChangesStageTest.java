@@ -29,7 +29,7 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
-/** Changes as a stream, which its reader pulls one by one. */
+/** Tests the stream of changes with a consumer that pulls one element at a time. */
 class ChangesStageTest {
     private static final ActorTestKit KIT = ActorTestKit.create();
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -40,7 +40,10 @@ class ChangesStageTest {
     private final SlotSet<String> tags = new SlotSet<>(
             node.store.slot(new Key("tags", Key.Type.SET)), Element.strings(), node.store, node.handleContext);
 
-    /** A node that is level with the others, and catches up if it is or never. */
+    /**
+     * A node without a replicator. A catch-up succeeds immediately if the node has the token's writes, and fails
+     * otherwise.
+     */
     private static final class Node implements HandleContext.Replication {
         final CrdtStore store;
         final HandleContext handleContext = new HandleContext(Runnable::run, this);
@@ -148,7 +151,7 @@ class ChangesStageTest {
                 .containsExactly("blue");
     }
 
-    /** Another key that shares the context of the set. */
+    /** Returns a counter in the same shard as the set, so that both share a causal context. */
     private SlotCounter sameShard(String prefix) {
         int number = 0;
         while (new Key(prefix + number, Key.Type.COUNTER).shard() != tags.slot().shardNumber()) {

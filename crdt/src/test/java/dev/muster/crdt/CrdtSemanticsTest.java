@@ -26,14 +26,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Random histories of calls to the handles of each type, judged by what its name promises. The model knows only the calls and which others
- * each had seen. So it also counts a call for which a type sees no need to write.
+ * Checks random histories of calls to each type's handle against a reference model of that type. The model uses only
+ * the calls and which earlier calls each had observed, so it also counts calls for which an implementation might skip
+ * the write.
  */
 class CrdtSemanticsTest {
     private static final int SEEDS = 80;
     private static final String KEY = "key";
     private static final int SHARD = new Key(KEY, Key.Type.SET).shard();
-    /** Some begin with others, and end as the marks of a remove-wins set do. */
+    /** Some elements are prefixes of others, and end in the bytes that a remove-wins set uses as markers. */
     private static final List<String> ELEMENTS = List.of("a", "a\0", "a\1");
 
     private enum Verb {
@@ -57,7 +58,7 @@ class CrdtSemanticsTest {
 
     private record Call(int number, Verb verb, String element, Set<Integer> seen) {}
 
-    /** A handle of any type. Where there is no removal, the value is deleted. */
+    /** Adapts the handle of any type. For a type without removal, {@code remove} deletes the whole value. */
     private record Handle(Consumer<String> add, Consumer<String> remove, Deletable whole, Supplier<Object> value) {}
 
     @ParameterizedTest
@@ -224,7 +225,7 @@ class CrdtSemanticsTest {
         };
     }
 
-    /** The plain balance is the planted fault: the histories must reach moments at which it is negative. */
+    /** The histories must reach a negative raw balance, or the test would not exercise the lower bound. */
     @Test
     void a_bounded_counter_shows_the_balance_of_observed_writes_but_never_less_than_zero() {
         Key key = new Key(KEY, Key.Type.BOUNDED_COUNTER);

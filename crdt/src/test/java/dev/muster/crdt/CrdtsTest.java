@@ -117,7 +117,7 @@ class CrdtsTest {
             }
             b.crdts.boundedCounters().get("stock").add(5);
             await("the stock", () -> a.crdts.boundedCounters().get("stock").value() == 5);
-            a.crdts.counters().get("clicks").increment(); // so that the answer has to wait for the other node
+            a.crdts.counters().get("clicks").increment(); // Makes the flush wait for the other node.
             CompletionStage<Void> blocked = a.crdts.flush(Level.ALL, TIMEOUT).thenRun(() -> awaitEnd(end));
 
             CompletionStage<Boolean> taken =

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** A node may end between two steps of a large deletion, so no step may uncover a write that had lost against a concurrent one. */
+/**
+ * A node may crash between two steps of a large deletion, so no step may expose a write that had lost to a concurrent
+ * one.
+ */
 class DeletionTest {
     private static final Key MAP = new Key("map", Key.Type.MAP);
     private static final byte[] WINNER = {1};
@@ -50,7 +53,10 @@ class DeletionTest {
                                 .isEqualTo(WINNER));
     }
 
-    /** In the order of dots, more writes than a step takes stand between the two. */
+    /**
+     * Returns the shard after each deletion step. In dot order, more writes lie between the winner and the loser than
+     * one step removes.
+     */
     private static List<Shard> stagesOfDeleting(Delta winner, Delta loser) {
         Key filling = MAP.in("filling", Key.Type.SET);
         Shard shard = Shard.EMPTY.join(winner).shard().join(loser).shard();

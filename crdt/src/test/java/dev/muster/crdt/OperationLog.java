@@ -19,9 +19,11 @@ import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
 /**
- * Makes random writes of every type under one name and remembers them. If the name is one of a map, it is removed there now and
- * then, with the values of all types. What a replica must show is a function of the operations
- * it has seen, told without any of the means the types use. Small alphabets, so that writes meet.
+ * Makes random writes of every type under one key name and records them as a reference model. If the name is a map
+ * field, the field is sometimes removed along with its values of all types.
+ *
+ * <p>The value that a replica must show is computed from the operations it has observed, independently of the CRDT
+ * implementations. The set of elements is small so that writes conflict.
  */
 public final class OperationLog {
     private static final int ELEMENTS = 3;
@@ -44,14 +46,14 @@ public final class OperationLog {
     private final LongPredicate takesBack;
     private final Map<Dot, Operation> operations = new TreeMap<>();
 
-    /** For keys of this name. */
     public OperationLog(String name) {
         this(name, replica -> true);
     }
 
     /**
-     * The same, with resets and deletions of counters by these replicas only. One that joined late sees totals that others have taken
-     * over, of whose additions nobody told it, so the log could not say what it takes back.
+     * Creates a log in which only the replicas accepted by {@code takesBack} reset or delete counters. A late joiner
+     * sees totals that others have taken over without ever receiving the individual additions, so the log could not
+     * determine which additions it undoes.
      */
     public OperationLog(String name, LongPredicate takesBack) {
         this.name = name;
@@ -59,11 +61,12 @@ public final class OperationLog {
     }
 
     /**
-     * One operation.
+     * A recorded operation.
      *
-     * @param type MAP if it removed the values of all types but the counter
-     * @param isAddition or a removal, or the disabling of a flag
-     * @param undone earlier ones about the same that were in force where it was made, and what these had undone in their turn
+     * @param type the type written, or MAP if the operation removed the values of all types except the counter
+     * @param isAddition false for a removal or for disabling a flag
+     * @param undone the earlier operations on the same element that were in effect at the writing replica, and
+     *     transitively those that they had undone
      */
     private record Operation(Key.Type type, int element, boolean isAddition, long amount, Set<Dot> undone) {
         boolean isAbout(Key.Type other, int otherElement) {
@@ -73,13 +76,16 @@ public final class OperationLog {
                     : type == other && (!isSet || element == otherElement);
         }
 
-        /** Where removals win, they stay in force to do so. */
+        /**
+         * Returns whether the operation stays in effect. Removals do so only in remove-wins types, where they must
+         * override concurrent additions.
+         */
         boolean stays() {
             return isAddition || type == Key.Type.REMOVE_WINS_SET || type == Key.Type.DISABLE_WINS_FLAG;
         }
     }
 
-    /** A random write at a replica. */
+    /** Makes and records a random write at a replica. */
     public Delta write(Shard shard, long replica, Random random) {
         Key.Type type = TYPES.get(random.nextInt(TYPES.size()));
         Key key = new Key(name, type);
@@ -120,7 +126,7 @@ public final class OperationLog {
         return delta;
     }
 
-    /** The counter is deleted by a write of its own. */
+    /** Removes a map field. The counter in it is deleted by a separate write. */
     private Delta removeAll(AWMap map, long replica, String field) {
         Delta delta = map.removed(replica, field);
         CausalContext seen = map.shard().context();
@@ -151,7 +157,8 @@ public final class OperationLog {
     }
 
     /**
-     * Who adds to a counter that was deleted begins a new total, and says that its last one is gone, with those it had taken over.
+     * An addition to a deleted counter starts a new total and undoes the replica's previous total, including the totals
+     * it had taken over.
      */
     private Set<Dot> undoneByCounting(PNCounter counter, long replica, boolean isAddition, CausalContext replaced) {
         Set<Dot> undone = additions(counter.shard().context());
@@ -161,7 +168,7 @@ public final class OperationLog {
         return undone;
     }
 
-    /** What a replica that has seen these operations must show. */
+    /** Returns the values that a replica must show after observing the given operations. */
     public List<Object> specified(CausalContext seen) {
         long total = 0;
         for (Dot dot : inForce(Key.Type.COUNTER, 0, seen)) {
@@ -195,13 +202,13 @@ public final class OperationLog {
         return elements;
     }
 
-    /** Something is in force, and it is no removal. */
+    /** Returns whether at least one operation is in effect and none of those is a removal. */
     private boolean isThere(Key.Type type, int element, CausalContext seen) {
         Set<Dot> inForce = inForce(type, element, seen);
         return !inForce.isEmpty() && inForce.stream().allMatch(dot -> operation(dot).isAddition);
     }
 
-    /** The operations that were seen and not undone by anything that was seen. */
+    /** Returns the observed operations that no observed operation has undone. */
     private Set<Dot> inForce(Key.Type type, int element, CausalContext seen) {
         Set<Dot> inForce = new TreeSet<>();
         Set<Dot> undone = new TreeSet<>();
@@ -226,8 +233,9 @@ public final class OperationLog {
     }
 
     /**
-     * All that was ever added to the counter, as a reset takes back what it sees, also if another has done so before. Who sees the
-     * total of a replica sees all that is in it, though nobody may have told it of each addition.
+     * Returns all observed additions to the counter, because a reset undoes everything it observes, even if another
+     * reset already has. Observing a replica's total covers every addition in it, including those never received
+     * individually.
      */
     private Set<Dot> additions(CausalContext seen) {
         Set<Dot> additions = new TreeSet<>();
@@ -246,7 +254,10 @@ public final class OperationLog {
         return Objects.requireNonNull(operations.get(dot));
     }
 
-    /** The operations, those it has seen marked, and the writes in force there: for the message of an assertion that failed. */
+    /**
+     * Formats the shard and all operations for an assertion message, marking the operations that the shard has
+     * observed.
+     */
     public String told(Shard shard) {
         StringBuilder text = new StringBuilder(shard.toString());
         operations.forEach((dot, operation) -> text.append(shard.context().contains(dot) ? "\n* " : "\n  ")
@@ -256,7 +267,7 @@ public final class OperationLog {
         return text.toString();
     }
 
-    /** What a replica shows. */
+    /** Returns the values that a replica actually shows. */
     public List<Object> shown(Shard shard) {
         return List.of(
                 PNCounter.in(shard, new Key(name, Key.Type.COUNTER)).value(),

@@ -26,7 +26,7 @@ import org.apache.pekko.actor.typed.Props;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Two systems that talk over real connections and learn of each other by hand. */
+/** Tests two actor systems over real connections, with membership events injected by the test. */
 class ReplicatorActorTest {
     private static final Config CONFIG = ConfigFactory.parseMap(Map.of(
                     "pekko.actor.provider",

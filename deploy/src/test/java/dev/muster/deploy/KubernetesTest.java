@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.runtime.NodeSettings;
-import dev.muster.runtime.Variables;
+import dev.muster.runtime.TestSettingsReader;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.IntOrString;
 import io.fabric8.kubernetes.api.model.Probe;
@@ -27,7 +27,7 @@ class KubernetesTest {
     private final StatefulSetSpec set = manifests.set().getSpec();
     private final Container container = manifests.container();
     private final Map<String, String> environment = manifests.environment("10.1.2.3", "secret");
-    private final NodeSettings settings = Variables.read(environment);
+    private final NodeSettings settings = TestSettingsReader.read(environment);
 
     KubernetesTest() throws IOException {}
 
@@ -53,7 +53,7 @@ class KubernetesTest {
     void an_unknown_muster_variable_fails_the_build() {
         environment.put("MUSTER_TLS_KEYSTORE", "/etc/muster/tls/node.p12");
 
-        assertThatThrownBy(() -> Variables.read(environment))
+        assertThatThrownBy(() -> TestSettingsReader.read(environment))
                 .hasMessageContaining("MUSTER_TLS_KEYSTORE matches no setting");
     }
 
@@ -138,7 +138,7 @@ class KubernetesTest {
                 "MUSTER_NODES_PORT", "tcp://10.96.0.7:7355"));
 
         assertThat(manifests.pod().getEnableServiceLinks()).isFalse();
-        assertThat(Variables.read(environment).network().address())
+        assertThat(TestSettingsReader.read(environment).network().address())
                 .isEqualTo(settings.network().address());
     }
 
@@ -157,7 +157,7 @@ class KubernetesTest {
         assertThat(variables)
                 .containsEntry("MANAGEMENT_SERVER_PORT", "8081")
                 .containsEntry("SERVER_PORT", String.valueOf(targetOf(service("shop"))));
-        assertThat(Variables.read(variables).web().port()).isEqualTo(-1);
+        assertThat(TestSettingsReader.read(variables).web().port()).isEqualTo(-1);
     }
 
     @Test
@@ -187,7 +187,7 @@ class KubernetesTest {
     @Test
     void an_istio_sidecar_outlives_the_node_and_does_not_intercept_its_port() throws IOException {
         Manifests istio = patched("istio");
-        String port = String.valueOf(Variables.read(istio.environment("10.1.2.3", "secret"))
+        String port = String.valueOf(TestSettingsReader.read(istio.environment("10.1.2.3", "secret"))
                 .network()
                 .address()
                 .port());

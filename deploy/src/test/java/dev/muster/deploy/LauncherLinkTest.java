@@ -27,7 +27,7 @@ class LauncherLinkTest {
         checkout = Files.createDirectories(home.resolve("my projects/muster"));
         launcher = Files.copy(Path.of("../muster"), checkout.resolve("muster"), StandardCopyOption.COPY_ATTRIBUTES);
         program("jdk/bin/java", "if [ \"$1\" = -version ]; then echo 'openjdk version \"17\"'; else echo \"$2\"; fi");
-        // Like that of older macOS, this readlink has no -f.
+        // Like the readlink of older macOS versions, this one has no -f option.
         program("tools/readlink", "case $1 in -*) exit 1 ;; esac; PATH=${PATH#*:} exec readlink \"$1\"");
     }
 

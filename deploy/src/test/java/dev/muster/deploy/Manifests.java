@@ -33,7 +33,10 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 
-/** What {@code kubectl apply -f deploy/kubernetes} would send, read strictly into the model of the API. */
+/**
+ * The resources that {@code kubectl apply -f deploy/kubernetes} would send, parsed strictly into the Kubernetes API
+ * model.
+ */
 record Manifests(List<HasMetadata> resources) {
     static final Path FOLDER = Path.of("kubernetes");
 
@@ -49,7 +52,7 @@ record Manifests(List<HasMetadata> resources) {
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .build();
 
-    /** The model would keep a field that it does not know. */
+    /** Disables the model's any-setters, which would otherwise accept unknown fields silently. */
     private static final class NoOtherFields extends JacksonAnnotationIntrospector {
         @Override
         public Boolean hasAnySetter(MapperConfig<?> config, Annotated member) {
@@ -77,14 +80,15 @@ record Manifests(List<HasMetadata> resources) {
         String kind = written.path("apiVersion").asString() + " "
                 + written.path("kind").asString();
         HasMetadata resource = YAML.treeToValue(written, Objects.requireNonNull(KINDS.get(kind), kind));
-        // The model takes a number for a text, and the API does not.
+        // The model coerces a number to a string, but the API server does not, so check that a round trip changes
+        // nothing.
         assertThat(YAML.readTree(YAML.writeValueAsString(resource)))
                 .as("the types in " + kind)
                 .isEqualTo(written);
         return resource;
     }
 
-    /** The StatefulSet after a strategic merge patch, as far as that is about lists whose entries have names. */
+    /** Returns the StatefulSet after a strategic merge patch. Only lists that are merged by name are supported. */
     Manifests patched(Path patch) throws IOException {
         JsonNode set = YAML.readTree(YAML.writeValueAsString(set()));
         return new Manifests(List.of(resource(merged(set, YAML.readTree(Files.readString(patch))))));
@@ -126,7 +130,7 @@ record Manifests(List<HasMetadata> resources) {
         return pod().getContainers().get(0);
     }
 
-    /** The number of a port that is given by its name. */
+    /** Returns the number of a named container port. */
     int port(IntOrString name) {
         return container().getPorts().stream()
                 .filter(port -> port.getName().equals(name.getStrVal()))
@@ -135,7 +139,10 @@ record Manifests(List<HasMetadata> resources) {
                 .getContainerPort();
     }
 
-    /** The variables as a kubelet makes them for a pod in the namespace {@code default}; each value from a secret is {@code secret}. */
+    /**
+     * Returns the environment that a kubelet would build for a pod in the namespace {@code default}. Every variable
+     * that refers to a Secret gets the value {@code secret}.
+     */
     Map<String, String> environment(String podAddress, String secret) {
         Map<String, String> fields = Map.of("status.podIP", podAddress, "metadata.namespace", "default");
         Map<String, String> variables = new LinkedHashMap<>();

@@ -18,9 +18,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs the container of the manifests as processes of this machine. Each pod has a new loopback address, and a hosts file stands for the
- * headless service. Of the variables only this is changed: ports are free ones, volumes are folders of the test, Cassandra is the build's, and
- * the pod's address stands for all addresses.
+ * Runs the manifests' container as local processes. Each pod gets a new loopback address, and a hosts file replaces the
+ * headless service.
+ *
+ * <p>The environment variables change only in these ways: ports become free ports, volumes become test directories,
+ * Cassandra is the build's shared server, and the pod's address replaces the wildcard address.
  */
 final class Pods implements AutoCloseable {
     static final String SECRET = "not-a-secret-at-all";
@@ -46,7 +48,7 @@ final class Pods implements AutoCloseable {
         }
     }
 
-    /** Where the files of a volume go. */
+    /** Returns the directory that backs a volume, creating it if needed. */
     Path volume(String name) throws IOException {
         return Files.createDirectories(folder.resolve(name));
     }
@@ -80,7 +82,7 @@ final class Pods implements AutoCloseable {
         return pod;
     }
 
-    /** Sends SIGTERM, and gives the exit code. */
+    /** Sends SIGTERM, waits for the process to exit, and returns its exit code. */
     int delete(Pod pod) throws IOException, InterruptedException {
         pod.process().destroy();
         assertThat(pod.process().waitFor(manifests.pod().getTerminationGracePeriodSeconds(), TimeUnit.SECONDS))

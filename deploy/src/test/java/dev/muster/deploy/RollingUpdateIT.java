@@ -27,7 +27,10 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the StatefulSet does in an update, with real processes that have the manifest's variables, probes, keys and store. */
+/**
+ * Replays the StatefulSet's rolling update with real processes that use the manifest's environment, probes, keys and
+ * store.
+ */
 @Tag("chaos")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "each pod needs a loopback address of its own")
 class RollingUpdateIT {
@@ -64,7 +67,7 @@ class RollingUpdateIT {
 
             for (Pod pod : former) {
                 endpoints.remove(pod);
-                awaitSales(load); // as in the pause before SIGTERM
+                awaitSales(load); // Simulates the pause before SIGTERM.
                 assertThat(pods.delete(pod)).isEqualTo(143);
                 admit(pods.start());
                 awaitSales(load);
@@ -83,7 +86,10 @@ class RollingUpdateIT {
         }
     }
 
-    /** Each answer must be the one after that of the request before: nothing is lost, and nothing counts twice. */
+    /**
+     * Sends requests until the test ends. Each reply must be one more than the till's previous reply, which proves that
+     * no write is lost or applied twice.
+     */
     private void sell() {
         for (long sale = 0; !isOver; sale = sold.incrementAndGet()) {
             List<Pod> ready = List.copyOf(endpoints);
@@ -120,7 +126,9 @@ class RollingUpdateIT {
                 .join();
     }
 
-    /** A certificate that has signed itself is its own authority. */
+    /**
+     * Creates the TLS stores and the web token. The self-signed certificate serves as its own certificate authority.
+     */
     private static void makeSecrets(Pods pods) throws Exception {
         Path keys = pods.volume("tls").resolve("node.p12");
         String keytool =

@@ -5,7 +5,7 @@ import dev.muster.runtime.web.WebResponse;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 
-/** The program in the image: it says nothing of addresses, stores or keys. */
+/** The application in the container image. It hard-codes no addresses, stores or keys. */
 public final class Shop {
     private Shop() {}
 

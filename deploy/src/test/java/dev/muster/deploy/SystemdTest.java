@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.muster.runtime.NodeSettings;
-import dev.muster.runtime.Variables;
+import dev.muster.runtime.TestSettingsReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ class SystemdTest {
                 .map(line -> line.replace("\"", "").split("=", 2))
                 .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
 
-        NodeSettings.Network network = Variables.read(environment).network();
+        NodeSettings.Network network = TestSettingsReader.read(environment).network();
 
         assertThat(network.tls()).isNotNull();
         assertThat(network.seeds())
@@ -44,7 +44,10 @@ class SystemdTest {
                 .contains(network.address().host() + ":" + network.address().port());
     }
 
-    /** Its exit code is 0 also for a key that it does not know, and it may speak of the machine's own units. */
+    /**
+     * Returns the output of {@code systemd-analyze verify}. The exit code is 0 even for an unknown key, and the output
+     * may mention the machine's own units.
+     */
     private String complaints(String unit) throws Exception {
         Path file = Files.writeString(folder.resolve("shop.service"), unit);
         Process analyze = new ProcessBuilder(ANALYZE.toString(), "verify", file.toString())

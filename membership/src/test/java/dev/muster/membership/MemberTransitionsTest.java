@@ -35,7 +35,7 @@ class MemberTransitionsTest {
         assertThat(names).isEqualTo(events);
     }
 
-    /** {@code UP} is reachable, {@code UP!} is not. */
+    /** Parses a member status. A trailing {@code !}, as in {@code UP!}, marks the member as unreachable. */
     private static Member member(String picture) {
         boolean isReachable = !picture.endsWith("!");
         return new Member(NODE, Member.Status.valueOf(picture.replace("!", "")), new TreeSet<>(), isReachable);

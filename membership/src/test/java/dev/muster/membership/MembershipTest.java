@@ -121,7 +121,7 @@ class MembershipTest {
         assertThat(membership.metrics().count("probes")).isZero();
     }
 
-    /** The events up to and with {@code last}. */
+    /** Collects events up to and including {@code last}. */
     private static List<MembershipEvent> upTo(MembershipEvent last, BlockingQueue<MembershipEvent> events)
             throws InterruptedException {
         List<MembershipEvent> seen = new ArrayList<>();

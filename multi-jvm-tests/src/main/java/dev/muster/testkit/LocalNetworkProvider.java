@@ -25,7 +25,10 @@ final class LocalNetworkProvider implements NetworkChoice.NetworkProvider {
         this.seed = seed;
     }
 
-    /** Sets the cluster that uses the network. The filter mode needs it in order to call the nodes. */
+    /**
+     * Sets the cluster. {@link FilterNetwork} needs it, because it cuts a link with a remote call to each node, which
+     * then drops the messages itself.
+     */
     void setCluster(Cluster target) {
         cluster.set(target);
     }

@@ -24,7 +24,7 @@ public interface NodeSetup {
 
         @Override
         public void prepare(String name, Node.Builder node) {
-            // The kit's own settings are sufficient.
+            // Intentionally empty: the default setup leaves the builder unchanged.
         }
     }
 }

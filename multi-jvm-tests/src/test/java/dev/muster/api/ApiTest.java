@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A program goes on working with later releases: what it may use stands in the {@code api.txt} of each module, and nothing there goes or changes. */
+/**
+ * Checks backward compatibility: each module's {@code api.txt} lists its public API, and no listed signature may be
+ * removed or changed.
+ */
 class ApiTest {
     private static final String UPDATE_PROPERTY = "api.update";
     private static final String UPDATE_COMMAND = "./mvnw -B test -Pupdate-api -pl multi-jvm-tests -am";

@@ -28,8 +28,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What programs may use: the public types of some packages and some more, the types that their signatures name, and all that is public or protected in them. One
- * line for each, without what may change: the order, and whether a method is synchronized.
+ * Lists the public API, one line per signature: the public types of the given packages, the given types, the types that
+ * their signatures refer to, and all their public and protected members. Details that may change, such as declaration
+ * order and {@code synchronized}, are left out.
  */
 final class PublicApi {
     private static final String OURS = "dev.muster.";
@@ -41,7 +42,10 @@ final class PublicApi {
 
     private PublicApi() {}
 
-    /** The lines of all types that have one of these names, or whose package has, and of those that they name; each begins with its type. */
+    /**
+     * Returns the signatures of the given types and packages and of the types they refer to. Each line starts with the
+     * name of its type.
+     */
     static SortedSet<String> of(List<String> names) {
         PublicApi api = new PublicApi();
         new ClassFileImporter()
@@ -81,7 +85,7 @@ final class PublicApi {
                 : ((Field) member).toGenericString();
     }
 
-    /** What a class that nobody can name gives to one that is public belongs to that. */
+    /** Members inherited from an inaccessible superclass are listed under the public subclass. */
     private static boolean isListedWith(Class<?> holder, Class<?> type) {
         return holder.equals(type) || (holder.getName().startsWith(OURS) && !isOpen(holder));
     }
@@ -115,7 +119,7 @@ final class PublicApi {
         }
     }
 
-    /** Lists the types of ours that a type names. */
+    /** Adds the Muster types that {@code type} refers to. */
     private void name(Type type) {
         if (type instanceof Class<?> named) {
             Class<?> element = named.isArray() ? named.getComponentType() : named;
@@ -151,7 +155,7 @@ final class PublicApi {
         return !type.getName().startsWith(OURS) || isOpen(type);
     }
 
-    /** Whether code in other packages can name it. */
+    /** Returns whether the type is accessible from other packages. */
     private static boolean isOpen(Class<?> type) {
         int modifiers = type.getModifiers();
         Class<?> outer = type.getEnclosingClass();

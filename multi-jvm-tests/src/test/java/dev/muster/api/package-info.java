@@ -1,4 +1,4 @@
-/** What programs that use Muster rely on. */
+/** Tests that the public API stays backward compatible. */
 @NullMarked
 package dev.muster.api;
 

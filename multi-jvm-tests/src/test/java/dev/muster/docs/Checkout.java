@@ -20,7 +20,10 @@ final class Checkout {
 
     private Checkout() {}
 
-    /** Returns the files below {@code directory} whose names end in {@code suffix}, skipping build output and hidden directories. */
+    /**
+     * Returns the files below {@code directory} whose names end in {@code suffix}, skipping build output and hidden
+     * directories.
+     */
     static List<Path> files(String directory, String suffix) {
         Path start = ROOT.resolve(directory);
         List<Path> files = new ArrayList<>();

@@ -10,7 +10,9 @@ import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Reads the code blocks, tables, links and anchors of a page, in the subset of GitHub's Markdown that the manual uses. */
+/**
+ * Reads the code blocks, tables, links and anchors of a page, in the subset of GitHub's Markdown that the manual uses.
+ */
 record MarkdownPage(String text) {
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^[ >]*(`{3,})(\\w*)[^\n]*\n(.*?)^[ >]*\\1 *$");
     private static final Pattern CODE_SPAN = Pattern.compile("(`+)([^`]+)\\1");

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows {@code docs/tutorial.md}: adds its Java files to the archetype's, runs the unit tests, runs its shell commands
- * and compares their output with its {@code text} blocks. {@link ExampleProject} takes the place of Maven, which
- * {@code packaging/try-archetype} covers.
+ * Follows {@code docs/tutorial.md}: adds its Java files to the archetype's, runs the unit tests, runs its shell
+ * commands and compares their output with its {@code text} blocks. {@link ExampleProject} takes the place of Maven,
+ * which {@code packaging/try-archetype} covers.
  */
 class TutorialTest {
     private static final MarkdownPage TUTORIAL = MarkdownPage.read(Path.of("docs/tutorial.md"));

@@ -4,19 +4,21 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import java.io.Serializable;
 
-/** Money whose every move says to which transfer it belongs. It may be overdrawn. */
+/** An account whose events each record the transfer they belong to. It may be overdrawn. */
 final class Account extends EventSourcedEntity<Account, Account.Balance, Account.Leg> {
-    /** The id of one that takes no money. */
+    /** The id of an account that rejects every booking. */
     static final String CLOSED = "closed";
 
-    /** One half of a transfer. */
+    /** The debit or the credit of a transfer. */
     record Leg(int transfer, long cents) {}
 
     record Balance(long cents, long legs) implements Serializable {}
 
     record Book(int transfer, long cents) implements Request<Account, Void> {}
 
-    /** Moves money to another account: it leaves with the write, and comes back if it is refused. */
+    /**
+     * Debits this account and sends the credit through the outbox. The money is refunded if the receiver rejects it.
+     */
     record Send(Transfer.Plan plan) implements Request<Account, Void> {}
 
     record GetBalance() implements Request<Account, Balance> {}

@@ -12,14 +12,14 @@ import dev.muster.testkit.history.Report;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The end of a test with {@link Load}: all ledgers are read, and the history is judged. */
+/** Ends a test that used {@link Load} by reading all ledgers and checking the history. */
 final class Audit {
     private Audit() {}
 
     /**
-     * Reads every ledger through {@code node} and requires that no acknowledged addition is lost, no entity had two lives at
-     * once, all that was read is possible, and each sender's lines are in order. The order is that of the lines in the
-     * ledgers: it outlives the nodes that wrote them.
+     * Reads every ledger through {@code node} and asserts that no acknowledged addition was lost, no entity was active
+     * twice at once, every read returned a possible value, and each sender's lines are in order. The order is taken
+     * from the stored lines, because they outlive the nodes that wrote them.
      */
     static void requireValid(Cluster cluster, ClusterNode node, History history) {
         for (String ledger : Load.ledgers()) {
@@ -32,8 +32,9 @@ final class Audit {
     }
 
     /**
-     * Requires that every addition was answered, and nearly every one carried out. A few may be refused: when a shard moves,
-     * Pekko's region drops what waits for it, lest it overtakes what comes after; whoever asked is told that nothing was done.
+     * Asserts that every addition got a reply and that nearly all were executed. A few may be rejected: when a shard
+     * moves, Pekko's region drops its buffered messages to prevent reordering, and the caller gets a failure stating
+     * that nothing was executed.
      */
     static void requireAnswered(Load load) {
         assertThat(load.unanswered()).as("additions without an answer").isEmpty();
@@ -41,13 +42,13 @@ final class Audit {
     }
 
     private static long total(ClusterNode node, String ledger) {
-        return node.call(member -> Asking.total(member, ledger));
+        return node.call(member -> LedgerRequests.total(member, ledger));
     }
 
     private static List<Ledger.Line> read(ClusterNode node, String ledger, History history) {
         List<Ledger.Line> lines = new ArrayList<>();
         history.attempt("auditor", new Operation.CounterRead(ledger), () -> {
-            lines.addAll(node.call(member -> Asking.lines(member, ledger)));
+            lines.addAll(node.call(member -> LedgerRequests.lines(member, ledger)));
             return lines.size();
         });
         return lines;

@@ -5,18 +5,18 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 
 /**
- * What a customer wants to buy. Since the first release, {@code src/test/releases/1}, it has two more requests, one more event, another
- * version of the first one, and a state with one component less and one more.
+ * A shopping cart. Compared with the first release, {@code src/test/releases/1}, it has two more requests, one more
+ * event, a new version of the first event, and a state with one component removed and one added.
  */
 final class Cart extends EventSourcedEntity<Cart, Cart.Content, Cart.Changed> {
     sealed interface Command<R> extends Request<Cart, R> permits Put, Describe, Take {}
 
     record Put(int pieces) implements Command<Long> {}
 
-    /** Stores nothing. */
+    /** A read-only request. */
     record Describe() implements Command<String> {}
 
-    /** Stores what the first release cannot read. */
+    /** Stores an event that the first release cannot read. */
     record Take(int pieces) implements Command<Long> {}
 
     sealed interface Changed permits WasPut, WasTaken {}

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Entities whose events are in Cassandra, when their processes end or stand still while they write, and when the store does. */
+/** Tests entities stored in Cassandra while writing nodes are killed or paused, and while the store is paused. */
 class CassandraIT {
     private static SharedCassandraServer server;
     private static CassandraProxy proxy;
@@ -48,8 +48,8 @@ class CassandraIT {
             jvmFlags = {
                 OnCassandra.MAKE_TABLES,
                 "-Dmuster.persistence.cassandra.keyspace=killed",
-                Downing.LATE,
-                Downing.PATIENT
+                DowningFlags.LATE,
+                DowningFlags.PATIENT
             })
     void no_acknowledged_write_is_lost_when_a_writing_node_is_killed(Cluster cluster, History history) {
         cluster.awaitAllUp();
@@ -98,8 +98,8 @@ class CassandraIT {
             jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=stale"})
     void a_write_paused_across_a_takeover_is_rejected_and_its_caller_notified(Cluster cluster) {
         StoreFaultsIT.requireStaleWriteRefused(cluster, owner -> {
-            CountDownLatch release = proxy.holdRequest();
-            return new StoreFaultsIT.Obstacle(proxy::isHolding, () -> {}, release::countDown);
+            CountDownLatch release = proxy.holdNextRequestUntilReleased();
+            return new StoreFaultsIT.Obstacle(proxy::hasInterceptedRequest, () -> {}, release::countDown);
         });
     }
 
@@ -113,8 +113,8 @@ class CassandraIT {
                 OnCassandra.MAKE_TABLES,
                 "-Dmuster.persistence.cassandra.keyspace=views",
                 "-D" + Views.NAME + "=cassandra",
-                Downing.LATE,
-                Downing.PATIENT
+                DowningFlags.LATE,
+                DowningFlags.PATIENT
             })
     void projections_are_correct_after_their_nodes_are_killed(Cluster cluster) {
         ConsumersIT.requireRightViewsAfterRandomKills(cluster, 4);

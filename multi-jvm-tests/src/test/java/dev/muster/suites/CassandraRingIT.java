@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The local ring itself. Two servers are enough here; {@link RingFaults} uses three. */
+/** Tests the local Cassandra ring itself. Two servers are enough here; {@link RingFaults} uses three. */
 @Tag("slow")
 class CassandraRingIT {
     @TempDir

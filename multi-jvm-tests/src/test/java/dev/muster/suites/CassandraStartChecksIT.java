@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The checks of a starting node read Cassandra as they read SQLite, on which the module {@code runtime} tests each of them. */
+/** Tests that the startup checks also work on Cassandra. The {@code runtime} module tests each of them on SQLite. */
 @Tag("slow")
 class CassandraStartChecksIT {
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofSeconds(60));

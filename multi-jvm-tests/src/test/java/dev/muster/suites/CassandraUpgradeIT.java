@@ -24,8 +24,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The current code opens keyspaces that former releases created, and serves beside nodes of {@link FormerMuster#LATEST}. Only the
- * former release may create tables, so these tests fail if the current code needs a schema change.
+ * The current code opens keyspaces that former releases created, and serves beside nodes of
+ * {@link FormerMuster#LATEST}. Only the former release may create tables, so these tests fail if the current code needs
+ * a schema change.
  */
 @Tag("slow")
 class CassandraUpgradeIT {
@@ -92,7 +93,7 @@ class CassandraUpgradeIT {
             nodes = 2,
             setup = Work.class,
             release = FormerMuster.LATEST,
-            jvmFlags = {KEYSPACE + "work_rolled", VIEWS + "cassandra_rolled", Downing.LATE, Downing.PATIENT})
+            jvmFlags = {KEYSPACE + "work_rolled", VIEWS + "cassandra_rolled", DowningFlags.LATE, DowningFlags.PATIENT})
     void consumers_see_every_event_while_former_nodes_serve_beside_current_ones(Cluster cluster) throws IOException {
         forbidSchemaChanges(cluster);
 
@@ -118,9 +119,9 @@ class CassandraUpgradeIT {
 
         // No ledger has been activated yet, so the consumer depends on the former release's index alone.
         awaitConsumed(cluster, events);
-        LEDGERS.forEach(
-                (ledger, count) -> assertThat(node.<List<Ledger.Line>>call(member -> Asking.lines(member, ledger)))
-                        .isEqualTo(lines(count)));
+        LEDGERS.forEach((ledger, count) -> assertThat(
+                        node.<List<Ledger.Line>>call(member -> LedgerRequests.lines(member, ledger)))
+                .isEqualTo(lines(count)));
         assertThat(visit(node))
                 .as("visits, including that under the former release")
                 .isEqualTo(2);
@@ -150,14 +151,15 @@ class CassandraUpgradeIT {
     }
 
     private static long add(ClusterNode client, String ledger, Ledger.Line line) {
-        return client.call(node -> Asking.untilDone(
+        return client.call(node -> LedgerRequests.untilDone(
                         node.entity(Ledger.class, ledger), new Ledger.Add(line.sender(), line.sequence()))
                 .join());
     }
 
     private static int visit(ClusterNode client) {
-        return client.call(node -> Asking.untilDone(node.entity(Visits.class, "all"), new Visits.Visit("visitor"))
-                .join());
+        return client.call(
+                node -> LedgerRequests.untilDone(node.entity(Visits.class, "all"), new Visits.Visit("visitor"))
+                        .join());
     }
 
     private static void useCassandra(Node.Builder node) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 @Tag("chaos")
 @ClusterTest(
         nodes = 3,
-        jvmFlags = {Downing.LATE, Downing.PATIENT})
+        jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
 class ClusterFormsIT {
     @Test
     void nodes_form_one_cluster_that_grows_shrinks_and_readmits_a_killed_node(Cluster cluster) {

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The output of an at-least-once consumer. All nodes append to one file, so a killed node loses nothing that it has handled. */
+/**
+ * The output of an at-least-once consumer. All nodes append to one file, so a killed node loses nothing that it has
+ * handled.
+ */
 final class ConsumedEvents {
     private static final Path FILE = Path.of("target", "consumed-events");
 
@@ -20,7 +23,7 @@ final class ConsumedEvents {
         Files.writeString(FILE, "");
     }
 
-    /** The consumer's function. */
+    /** The event handler to register as the consumer. */
     static CompletionStage<Void> append(EntityEvent<?> event) {
         try {
             Files.writeString(FILE, describe(event.entityId(), event.event()) + "\n", StandardOpenOption.APPEND);

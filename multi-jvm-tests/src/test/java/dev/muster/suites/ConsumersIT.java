@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What consumers have made of events is what a replay from the start makes of them, whoever dies in between. */
+/** Tests that projections equal a full replay of the events, even if nodes are killed while consumers run. */
 class ConsumersIT {
     private static final int PURSES = 50;
     private static final int BURST = 500;
@@ -41,7 +41,7 @@ class ConsumersIT {
         requireRightViewsAfterRandomKills(cluster, 8);
     }
 
-    /** The seed of the cluster says which node dies, and after how many events of a burst. */
+    /** The cluster's seed determines which node is killed, and after how many events of a burst. */
     static void requireRightViewsAfterRandomKills(Cluster cluster, int kills) {
         Random random = new Random(cluster.seed());
         cluster.awaitAllUp();
@@ -62,7 +62,7 @@ class ConsumersIT {
         awaitRightViews(cluster);
     }
 
-    /** Begins a burst of deposits, and waits until some of them are answered. */
+    /** Starts a burst of deposits and waits for the first {@code awaited} replies. */
     private static int deposit(Node node, int awaited) {
         List<CompletableFuture<Long>> asked = IntStream.range(0, BURST)
                 .mapToObj(number -> node.entity(Purse.class, "p" + number % PURSES)

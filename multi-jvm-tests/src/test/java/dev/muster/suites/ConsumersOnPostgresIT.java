@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** As {@link ConsumersIT}, into a PostgreSQL of its own. Skipped where its programs are not installed. */
+/**
+ * Runs the scenario of {@link ConsumersIT} against a private PostgreSQL server. Skipped if PostgreSQL is not installed.
+ */
 @Tag("chaos")
 class ConsumersOnPostgresIT {
     private static Postgres server;

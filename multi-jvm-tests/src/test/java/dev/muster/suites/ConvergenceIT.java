@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Replicas that are written to on all nodes become equal, whatever the network did meanwhile, and hold all that was written;
- * each client sees what it wrote itself at once.
+ * Tests that replicas written on all nodes converge and keep every write despite network faults, and that each client
+ * reads its own writes.
  */
 class ConvergenceIT {
     private static final Expectations SESSIONS =
@@ -30,7 +30,7 @@ class ConvergenceIT {
     @ClusterTest(
             nodes = 3,
             faults = FaultKind.PARTITION,
-            jvmFlags = {Downing.LATE, Downing.PATIENT})
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     void replicas_converge_after_a_partition(Cluster cluster, History history) {
         requireConvergence(cluster, history, () -> {
             FaultInForce partition = cluster.network().partition(cluster.nodes("n1"), cluster.nodes("n2", "n3"));
@@ -44,7 +44,7 @@ class ConvergenceIT {
             nodes = 5,
             faults = {FaultKind.PARTITION, FaultKind.LOSS, FaultKind.DUPLICATION, FaultKind.DELAY, FaultKind.REORDERING
             },
-            jvmFlags = {Downing.LATE, Downing.PATIENT})
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     void replicas_converge_after_loss_duplication_delay_reordering_and_a_partition(Cluster cluster, History history) {
         requireConvergence(
                 cluster,
@@ -57,7 +57,7 @@ class ConvergenceIT {
                         cluster.network().partition(cluster.nodes("n1", "n4"), cluster.nodes("n2", "n3", "n5"))));
     }
 
-    /** Faults that begin when asked for. */
+    /** Starts a set of faults on demand. */
     private interface Faults {
         List<FaultInForce> begin();
     }
@@ -71,7 +71,7 @@ class ConvergenceIT {
             begun.forEach(FaultInForce::heal);
             load.awaitWritten(cluster, 100);
         }
-        // Each holds what was written at itself, so replicas that are equal hold everything.
+        // Each replica contains its own writes, so equal replicas contain all writes.
         cluster.await(
                 "all replicas are equal", Cluster.PATIENCE, () -> held(cluster).size() == 1);
         history.settled();

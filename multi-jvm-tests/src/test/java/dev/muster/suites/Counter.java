@@ -3,7 +3,7 @@ package dev.muster.suites;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 
-/** An entity that counts and remembers. */
+/** An event-sourced counter. */
 final class Counter extends EventSourcedEntity<Counter, Long, Counter.Added> {
     sealed interface Command<R> extends Request<Counter, R> permits Add, Get {}
 

@@ -76,7 +76,7 @@ class CounterSurvivesIT {
         return node.call(member -> member.entity(Counter.class, ID).await(new Counter.Get()));
     }
 
-    /** Increments one after the other; one that fails may or may not have been counted. */
+    /** Sends increments sequentially. A failed increment may or may not have been counted. */
     private static final class Load {
         private static final Duration ASK_TIMEOUT = Duration.ofSeconds(2);
 

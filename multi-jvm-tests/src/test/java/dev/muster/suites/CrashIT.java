@@ -15,16 +15,16 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Processes that end without a word while clients work through all nodes. */
-@ClusterTest(nodes = 5, formation = Formation.TOGETHER, entities = Ledger.class, setup = Here.class)
+/** Tests process crashes while clients send requests through all nodes. */
+@ClusterTest(nodes = 5, formation = Formation.TOGETHER, entities = Ledger.class, setup = ActivationTracker.class)
 class CrashIT {
     @Test
     @Tag("smoke")
     @ClusterTest(
             nodes = 3,
             entities = Ledger.class,
-            setup = Here.class,
-            jvmFlags = {Downing.LATE, Downing.PATIENT})
+            setup = ActivationTracker.class,
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     void survivors_take_over_when_the_oldest_node_with_the_shard_coordinator_crashes(Cluster cluster, History history) {
         requireTakenOver(cluster, history, cluster.nodes("n1"));
     }
@@ -34,7 +34,7 @@ class CrashIT {
     @ClusterTest(
             nodes = 3,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             faults = FaultKind.PARTITION,
             network = NetworkMode.PROXY)
     void detects_a_process_exit_on_the_same_host_while_its_port_still_accepts_connections(Cluster cluster) {
@@ -47,13 +47,13 @@ class CrashIT {
         assertThat(grounds(cluster)).containsOnly("CRASH");
     }
 
-    /** No file has such a name, so no node finds the locks of the others. */
+    /** The user name is not a valid file name, so no node finds the lock files of the others. */
     @Test
     @Tag("chaos")
     @ClusterTest(
             nodes = 3,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             jvmFlags = "-Duser.name=no/witness",
             faults = FaultKind.PARTITION,
             network = NetworkMode.PROXY)

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * Three customers who put one piece after the other into carts of their own, so that each knows what every answer must be. Each works through one
- * node, as long as that one may be used.
+ * Three clients that add items one at a time to their own carts, so every reply is predictable. Each client uses one
+ * node until the set of usable nodes changes.
  */
 final class Customers implements AutoCloseable {
     private static final int CUSTOMERS = 3;
@@ -25,10 +25,13 @@ final class Customers implements AutoCloseable {
     private final ExecutorService threads = Executors.newFixedThreadPool(CUSTOMERS);
     private final List<CompletableFuture<Void>> customers = new ArrayList<>();
     private final AtomicLong rounds = new AtomicLong();
-    /** Read: a request is under way. Write: the nodes change, while none is. Fair, so that the change gets its turn. */
+    /**
+     * Requests hold the read lock, and changing the nodes takes the write lock. The lock is fair so that the change is
+     * not starved.
+     */
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock(true);
 
-    private final Waits waits = new Waits();
+    private final ClientLatencies waits = new ClientLatencies();
     private List<ClusterNode> nodes;
     private volatile boolean isOver;
 
@@ -40,12 +43,12 @@ final class Customers implements AutoCloseable {
         }
     }
 
-    /** Works through these nodes from now on; when it returns, nothing is under way through any other. */
+    /** Switches to these nodes. On return, no request is in flight through any other node. */
     void use(Collection<ClusterNode> others) {
         use(others, () -> {});
     }
 
-    /** Does something while no request is under way, and works through these nodes from then on. */
+    /** Switches to these nodes and runs the action while no request is in flight. */
     void use(Collection<ClusterNode> others, Runnable action) {
         lock.writeLock().lock();
         try {
@@ -56,12 +59,15 @@ final class Customers implements AutoCloseable {
         }
     }
 
-    /** How long it took since the last call to put a piece into each cart of a customer. */
+    /** Summarizes the latencies of the rounds since the last call. A round adds one item to each cart of a customer. */
     String takeWaits() {
         return waits.take();
     }
 
-    /** Waits until all carts have got something that many times more, or an answer was wrong. */
+    /**
+     * Waits until the customers have completed {@code more} further rounds on average, or one of them got a wrong
+     * reply.
+     */
     void awaitRounds(Cluster cluster, int more) {
         long enough = rounds.get() + (long) more * CUSTOMERS;
         cluster.await(
@@ -88,16 +94,16 @@ final class Customers implements AutoCloseable {
         }
     }
 
-    /** In a node: one piece more into each cart. */
+    /** Adds one item to each of the customer's carts. Runs in a node's JVM. */
     private static List<Long> put(Node node, int customer) {
         List<CompletableFuture<Long>> answers = new ArrayList<>();
         for (int i = 0; i < CARTS; i++) {
-            answers.add(Asking.untilDone(node.entity(Cart.class, customer + "-" + i), new Cart.Put(1)));
+            answers.add(LedgerRequests.untilDone(node.entity(Cart.class, customer + "-" + i), new Cart.Put(1)));
         }
         return new ArrayList<>(answers.stream().map(CompletableFuture::join).toList());
     }
 
-    /** Ends them, and throws what was wrong. */
+    /** Stops the customers and rethrows any failure. */
     @Override
     public void close() {
         isOver = true;

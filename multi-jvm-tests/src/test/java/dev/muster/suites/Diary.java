@@ -3,7 +3,7 @@ package dev.muster.suites;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 
-/** Counts its pages until it is burnt. */
+/** An entity that counts its pages. {@code Burn} erases it. */
 final class Diary extends EventSourcedEntity<Diary, Long, Diary.Written> {
     sealed interface Command<R> extends Request<Diary, R> permits Write, Count, Burn {}
 

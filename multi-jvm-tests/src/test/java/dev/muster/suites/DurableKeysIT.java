@@ -26,13 +26,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A cluster ends whole while all its nodes write durable keys. */
+/** Tests that durable keys survive when the whole cluster stops while all its nodes are writing. */
 @Tag("chaos")
 class DurableKeysIT {
     private static final String DURABLE = "-Dmuster.durable-keys=kept/";
     private static final int KILLS = Integer.getInteger("muster.kills", 50);
 
-    /** In the JVM of a node: how many steps its writer has flushed. */
+    /** The number of steps that the writer in this node's JVM has flushed. */
     private static final AtomicLong FLUSHED = new AtomicLong();
 
     @Nested
@@ -112,7 +112,7 @@ class DurableKeysIT {
                 .forEach(CompletableFuture::join);
     }
 
-    /** Until the process ends. */
+    /** Writes and flushes until the process exits. */
     private static void write(Node node, String key) {
         MapHandle map = node.maps().get(key);
         for (long step = 1; ; step++) {

@@ -12,9 +12,9 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.pattern.Patterns;
 
 /**
- * Fills the ordinary stream to every other node with user messages: a fixed number of large ones are always under way to
- * each, and for each that arrives the next is sent. The number is below the length of the stream's queue, so that none
- * is dropped; they share one array at the sender, so that a queue of them takes no memory.
+ * Saturates the ordinary stream to every other node with user messages. A fixed number of large messages is always in
+ * flight to each node, and each acknowledgment triggers the next. The number is below the stream's queue capacity, so
+ * none is dropped. All messages share one array at the sender, so queuing them takes almost no memory.
  */
 final class Flood extends AbstractActor {
     private static final String NAME = "muster-test-flood";
@@ -67,18 +67,18 @@ final class Flood extends AbstractActor {
         return "pekko://" + system + "@" + address + "/system/" + NAME;
     }
 
-    /** Lets this node receive. */
+    /** Starts the flood actor on this node, so that it can receive. */
     static void open(Node node) {
         ((ExtendedActorSystem) Adapter.toClassic(node.system()))
                 .systemActorOf(Props.create(Flood.class, Flood::new), NAME);
     }
 
-    /** Begins to send to the nodes at {@code addresses}, which are open. */
+    /** Starts sending to the nodes at {@code addresses}, on which {@link #open} must have been called. */
     static void begin(Node node, List<String> addresses) {
         own(node).tell(new Begin(addresses), ActorRef.noSender());
     }
 
-    /** Sends no more; what is under way still arrives. */
+    /** Stops sending. Messages in flight still arrive. */
     static void end(Node node) {
         own(node).tell(End.INSTANCE, ActorRef.noSender());
     }
@@ -87,12 +87,14 @@ final class Flood extends AbstractActor {
         return Adapter.toClassic(node.system()).actorSelection("/system/" + NAME);
     }
 
-    /** How many bytes this node has received. */
+    /** Returns the number of bytes that this node has received. */
     static long received() {
         return RECEIVED.get() * PAYLOAD_BYTES;
     }
 
-    /** How long a small message to {@code address} and its answer take in the ordinary stream, behind what is queued there. */
+    /**
+     * Measures the round trip of a small message to {@code address}, including its wait in the ordinary stream's queue.
+     */
     static Duration roundTrip(Node node, String address) throws Exception {
         long beginNanos = System.nanoTime();
         var system = Adapter.toClassic(node.system());

@@ -11,14 +11,14 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** How real processes with one list of seeds find each other, whatever the order in which they come and go. */
+/** Tests that processes that start simultaneously with the same seed list form a single cluster. */
 class FormationIT {
     @Nested
     @Tag("chaos")
     @ClusterTest(
             nodes = 3,
             formation = Formation.TOGETHER,
-            jvmFlags = {Downing.LATE, Downing.PATIENT})
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     class Three {
         @Test
         void nodes_that_start_at_the_same_moment_form_one_cluster(Cluster cluster) {
@@ -48,10 +48,10 @@ class FormationIT {
 
     private static void requireOneCluster(Cluster cluster) {
         cluster.awaitAllUp();
-        List<String> runs = Runs.seenBy(cluster.node("n1"));
+        List<String> runs = NodeIds.seenBy(cluster.node("n1"));
         assertThat(runs).hasSameSizeAs(cluster.nodes());
         assertThat(cluster.nodes())
-                .allSatisfy(node -> assertThat(Runs.seenBy(node))
+                .allSatisfy(node -> assertThat(NodeIds.seenBy(node))
                         .as("seen by %s", node.name())
                         .isEqualTo(runs));
     }

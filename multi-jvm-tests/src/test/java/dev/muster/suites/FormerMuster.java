@@ -30,7 +30,7 @@ final class FormerMuster {
 
     private FormerMuster() {}
 
-    /** Aborts the tests, and says why, if the history is not there. */
+    /** Extracts the release's sources, or aborts the tests with the reason if the Git history lacks the commit. */
     static void unpack(String release) throws IOException, InterruptedException {
         Path folder = Path.of(release).toAbsolutePath();
         String commit = folder.getFileName().toString();
@@ -56,7 +56,7 @@ final class FormerMuster {
         }
     }
 
-    /** All modules into one folder, so that their files of settings become one. */
+    /** Extracts all modules into one directory and concatenates their {@code reference.conf} files. */
     private static void unpack(Path archive, Path folder) throws IOException {
         StringBuilder settings = new StringBuilder();
         try (ZipFile zip = new ZipFile(archive.toFile())) {

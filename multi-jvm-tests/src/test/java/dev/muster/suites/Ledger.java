@@ -6,11 +6,11 @@ import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
 
-/** An entity that keeps one line for each addition, in the order in which they were stored. */
+/** An entity that keeps one line per addition, in stored order. */
 final class Ledger extends EventSourcedEntity<Ledger, Ledger.Book, Ledger.Line> {
     sealed interface Command<R> extends Request<Ledger, R> permits Add, Total, Read {}
 
-    /** Adds one line; answers with the number of lines. */
+    /** Adds one line and replies with the number of lines. */
     record Add(String sender, long sequence) implements Command<Long> {}
 
     record Total() implements Command<Long> {}
@@ -38,11 +38,11 @@ final class Ledger extends EventSourcedEntity<Ledger, Ledger.Book, Ledger.Line> 
     Ledger() {
         super(new Book(List.of()));
         on(Add.class, add -> {
-            Here.acted(id());
+            ActivationTracker.acted(id());
             return persist(new Line(add.sender(), add.sequence())).thenReply(Book::total);
         });
         on(Total.class, total -> {
-            Here.acted(id());
+            ActivationTracker.acted(id());
             return reply(state().total());
         });
         on(Read.class, read -> reply(state()));
@@ -55,11 +55,11 @@ final class Ledger extends EventSourcedEntity<Ledger, Ledger.Book, Ledger.Line> 
 
     @Override
     protected void onActivate() {
-        Here.began(id());
+        ActivationTracker.began(id());
     }
 
     @Override
     protected void onPassivate() {
-        Here.ended(id());
+        ActivationTracker.ended(id());
     }
 }

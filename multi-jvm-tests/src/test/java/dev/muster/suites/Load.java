@@ -21,10 +21,10 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.IntStream;
 
 /**
- * Clients that add to ledgers and read them, each operation in the history. Each client works through one node at a time, as
- * long as that one may be used, and then through the next.
+ * Clients that add to ledgers and read them, recording each operation in the history. Each client uses one node until
+ * the set of usable nodes changes.
  *
- * <p>A sender, as the order of messages has it, is a client at one JVM of a node: through different nodes, messages may
+ * <p>For message ordering, a sender is one client on one JVM, because messages sent through different nodes may
  * overtake each other.
  */
 final class Load implements AutoCloseable {
@@ -34,11 +34,11 @@ final class Load implements AutoCloseable {
     private static final int READ_EVERY = 4;
     private static final int LONGEST_REASON = 200;
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-    /** A call of a node takes as long as its requests, and longer if the node is paused. */
+    /** The time allowed for a call to a node beyond its request timeout, because the node may be paused. */
     private static final Duration CALL_RESERVE = Duration.ofSeconds(10);
 
     private static final long END_MILLIS =
-            Asking.PATIENTLY.plus(CALL_RESERVE).multipliedBy(2).toMillis();
+            LedgerRequests.PATIENTLY.plus(CALL_RESERVE).multipliedBy(2).toMillis();
 
     private final History history;
     private final Duration timeout;
@@ -48,9 +48,12 @@ final class Load implements AutoCloseable {
     private final Map<String, AtomicLong> sequences = new ConcurrentHashMap<>();
     private final AtomicLong refused = new AtomicLong();
     private final Map<String, AtomicLong> unanswered = new ConcurrentHashMap<>();
-    private final Waits waits = new Waits();
+    private final ClientLatencies waits = new ClientLatencies();
     private final List<Throwable> broken = new CopyOnWriteArrayList<>();
-    /** Read: a client is at work. Write: the nodes change, while none is. Fair, so that the change gets its turn. */
+    /**
+     * Clients hold the read lock, and changing the nodes takes the write lock. The lock is fair so that the change is
+     * not starved.
+     */
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock(true);
 
     private List<ClusterNode> nodes;
@@ -61,14 +64,17 @@ final class Load implements AutoCloseable {
         this.nodes = List.copyOf(nodes);
     }
 
-    /** Begins to work through these nodes; requests wait {@link Asking#BRIEFLY}. */
+    /** Starts the clients on these nodes, with the request timeout {@link LedgerRequests#BRIEFLY}. */
     static Load begin(History history, Collection<ClusterNode> nodes) {
-        return begin(history, nodes, Asking.BRIEFLY);
+        return begin(history, nodes, LedgerRequests.BRIEFLY);
     }
 
-    /** Begins to work through these nodes; requests wait {@link Asking#PATIENTLY}, so that each that fails was lost. */
+    /**
+     * Starts the clients on these nodes, with the request timeout {@link LedgerRequests#PATIENTLY}, so a timeout means
+     * that a request was lost.
+     */
     static Load beginPatiently(History history, Collection<ClusterNode> nodes) {
-        return begin(history, nodes, Asking.PATIENTLY);
+        return begin(history, nodes, LedgerRequests.PATIENTLY);
     }
 
     private static Load begin(History history, Collection<ClusterNode> nodes, Duration timeout) {
@@ -83,12 +89,12 @@ final class Load implements AutoCloseable {
         return load;
     }
 
-    /** The names of all ledgers. */
+    /** Returns the ids of all ledgers. */
     static List<String> ledgers() {
         return IntStream.range(0, LEDGERS).mapToObj(i -> "ledger-" + i).toList();
     }
 
-    /** Works through these nodes from now on; when it returns, nothing is under way through any other. */
+    /** Switches to these nodes. On return, no request is in flight through any other node. */
     void use(Collection<ClusterNode> others) {
         lock.writeLock().lock();
         try {
@@ -98,7 +104,7 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** Does something while no request is under way. */
+    /** Runs the action while no request is in flight. */
     void betweenRequests(Runnable action) {
         lock.writeLock().lock();
         try {
@@ -108,28 +114,27 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** Waits until so many more additions are acknowledged. */
+    /** Waits until {@code more} further additions are acknowledged. */
     void awaitAcknowledged(Cluster cluster, int more) {
         long enough = acknowledged.get() + more;
         cluster.await(more + " more additions are acknowledged", Cluster.PATIENCE, () -> acknowledged.get() >= enough);
     }
 
-    /** How many additions were acknowledged so far. */
     long acknowledged() {
         return acknowledged.get();
     }
 
-    /** How long the answers to additions took since the last call. */
+    /** Summarizes the latencies of additions since the last call. */
     String takeWaits() {
         return waits.take();
     }
 
-    /** How many additions were refused so far: they certainly had no effect, and a user would ask again. */
+    /** Returns the number of rejected additions. They had no effect, and a user would retry them. */
     long refused() {
         return refused.get();
     }
 
-    /** Additions so far of which nobody knows whether they had an effect: why, and how many. */
+    /** Returns the number of additions with an unknown outcome, by failure reason. */
     Map<String, Long> unanswered() {
         Map<String, Long> counts = new TreeMap<>();
         unanswered.forEach((why, count) -> counts.put(why, count.get()));
@@ -141,7 +146,7 @@ final class Load implements AutoCloseable {
         return acknowledged + " additions acknowledged, " + refused + " refused, unanswered " + unanswered();
     }
 
-    /** Ends all clients, and waits until each knows what came of its last operation. */
+    /** Stops all clients and waits until each has recorded the outcome of its last operation. */
     @Override
     public void close() {
         isOver.set(true);
@@ -192,7 +197,7 @@ final class Load implements AutoCloseable {
         history.attempt(
                 "client-" + client,
                 new Operation.CounterRead(ledger),
-                () -> node.call(member -> Asking.total(member, ledger, patience), patience.plus(CALL_RESERVE)));
+                () -> node.call(member -> LedgerRequests.total(member, ledger, patience), patience.plus(CALL_RESERVE)));
     }
 
     private void add(int client, ClusterNode node, String ledger) {
@@ -208,7 +213,8 @@ final class Load implements AutoCloseable {
                     history.invoke("client-" + client + ".sender-" + i, new Operation.Send(sender, ledger, first + i));
         }
         long beginNanos = System.nanoTime();
-        List<Asking.Answer> answers = ask(node, new Asking.Burst(ledger, sender, first, BURST, timeout));
+        List<LedgerRequests.Answer> answers =
+                ask(node, new LedgerRequests.Burst(ledger, sender, first, BURST, timeout));
         waits.add(System.nanoTime() - beginNanos);
         for (int i = 0; i < BURST; i++) {
             note(answers.get(i), adds[i]);
@@ -217,18 +223,18 @@ final class Load implements AutoCloseable {
         }
     }
 
-    private static List<Asking.Answer> ask(ClusterNode node, Asking.Burst burst) {
+    private static List<LedgerRequests.Answer> ask(ClusterNode node, LedgerRequests.Burst burst) {
         try {
             return node.call(
-                    member -> Asking.add(member, burst), burst.timeout().plus(CALL_RESERVE));
+                    member -> LedgerRequests.add(member, burst), burst.timeout().plus(CALL_RESERVE));
         } catch (RuntimeException failure) {
-            Asking.Answer unknown = new Asking.Answer(
-                    Asking.Answer.Kind.UNKNOWN, failure.getClass().getSimpleName());
+            LedgerRequests.Answer unknown = new LedgerRequests.Answer(
+                    LedgerRequests.Answer.Kind.UNKNOWN, failure.getClass().getSimpleName());
             return IntStream.range(0, BURST).mapToObj(i -> unknown).toList();
         }
     }
 
-    private void note(Asking.Answer answer, long number) {
+    private void note(LedgerRequests.Answer answer, long number) {
         switch (answer.kind()) {
             case DONE -> history.ok(number, new Result.Done());
             case REFUSED -> history.fail(number, answer.why());
@@ -236,7 +242,7 @@ final class Load implements AutoCloseable {
         }
     }
 
-    private void tally(Asking.Answer answer) {
+    private void tally(LedgerRequests.Answer answer) {
         switch (answer.kind()) {
             case DONE -> acknowledged.incrementAndGet();
             case REFUSED -> refused.incrementAndGet();

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 
-/** Whatever happens to nodes and links, each transfer is done whole and once, or not at all. */
+/** Tests that each transfer runs completely and exactly once, or not at all, under node and network faults. */
 @Tag("chaos")
 @ClusterTest(
         nodes = 3,
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Tag;
         network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
 class MoneyIT {
     private static final int MIN_OF_EACH_KIND = 10_000;
-    /** On a slow machine the faults are repeated, so that all transfers are begun under them. */
+    /** On a slow machine the fault plan is repeated, so that all transfers start under faults. */
     private static final int MAX_ROUNDS = 5;
 
     private static final int AT_ONCE = 200;
@@ -56,7 +56,10 @@ class MoneyIT {
         assertThat(fewest(acknowledged)).isGreaterThanOrEqualTo(MIN_OF_EACH_KIND);
     }
 
-    /** The workflows are asked only when the money has arrived: they must come to their end by themselves. */
+    /**
+     * Queries the workflows only after the money has arrived, because they must finish without being activated by a
+     * request.
+     */
     private static void requireRightBooks(Cluster cluster, int begun, BitSet acknowledged) {
         ClusterNode auditor = cluster.node("n1");
         try {
@@ -78,23 +81,23 @@ class MoneyIT {
     }
 
     private static boolean hasArrived(Node node, BitSet acknowledged) {
-        Account.Balance total = Books.total(node);
+        Account.Balance total = TransferAudit.total(node);
         return total.cents() == 0 && total.legs() >= 2L * acknowledged.cardinality();
     }
 
     private static List<String> faults(ClusterNode auditor, int begun, BitSet acknowledged) {
-        return auditor.call(node -> Books.faults(node, begun, acknowledged), Cluster.PATIENCE);
+        return auditor.call(node -> TransferAudit.faults(node, begun, acknowledged), Cluster.PATIENCE);
     }
 
     private static long workflows(BitSet ids) {
-        return ids.stream().filter(Books::isWorkflow).count();
+        return ids.stream().filter(TransferAudit::isWorkflow).count();
     }
 
     private static long fewest(BitSet ids) {
         return Math.min(workflows(ids), ids.cardinality() - workflows(ids));
     }
 
-    /** Begins transfers for as long as the faults last; the id of the next one. */
+    /** Starts transfers until the fault plan ends, and returns the next unused id. */
     private static int sendUnder(FaultPlan plan, Cluster cluster, int firstId, BitSet acknowledged) {
         int next = firstId;
         try (PlanRun run = cluster.run(plan)) {
@@ -118,7 +121,7 @@ class MoneyIT {
         return cluster.awake().stream().filter(node -> !node.isTerminated()).toList();
     }
 
-    /** Those that were acknowledged; of the others it is not known whether they were done. */
+    /** Returns the ids of the acknowledged transfers. The outcome of the others is unknown. */
     private static List<Integer> sendThrough(ClusterNode client, int firstId) {
         try {
             return client.call(
@@ -132,14 +135,14 @@ class MoneyIT {
                             .flatMap(List::stream)
                             .toList(),
                     PATIENCE.multipliedBy(2));
-        } catch (RuntimeException died) { // or is cut off from this test
+        } catch (RuntimeException died) { // The node may also be cut off from the test JVM.
             return List.of();
         }
     }
 
     private static CompletionStage<?> begin(Node node, int id) {
-        Transfer.Plan plan = Books.plan(id);
-        return Books.isWorkflow(id)
+        Transfer.Plan plan = TransferAudit.plan(id);
+        return TransferAudit.isWorkflow(id)
                 ? node.entity(Transfer.class, "t" + id).ask(Transfer.start(plan), PATIENCE)
                 : node.entity(Account.class, plan.from()).ask(new Account.Send(plan), PATIENCE);
     }

@@ -11,9 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.opentest4j.TestAbortedException;
 
-/** As {@link Here}, with the entities' events in a Cassandra that the test has started. */
+/** Combines {@link ActivationTracker} with a store in the Cassandra server that the test has started. */
 final class OnCassandra implements NodeSetup {
-    /** Lets the first node make its tables. */
+    /** Lets the first node create the tables. */
     static final String MAKE_TABLES = "-Dmuster.persistence.cassandra.schema=created";
 
     private static final Path ADDRESS = Path.of("target", "cassandra-address");
@@ -22,16 +22,16 @@ final class OnCassandra implements NodeSetup {
 
     @Override
     public void prepare(String name, Node.Builder node) {
-        new Here().prepare(name, node);
+        new ActivationTracker().prepare(name, node);
         choose(node);
     }
 
-    /** Has a node keep its events there. */
+    /** Configures the node to use the test's Cassandra server. */
     static void choose(Node.Builder node) {
         node.cassandra(CassandraServer.DATACENTER, addresses());
     }
 
-    /** Lets a test look into the tables. */
+    /** Opens a session for inspecting the tables. */
     static CqlSession connect() {
         String[] address = addresses()[0].split(":", -1);
         return CqlSession.builder()
@@ -48,7 +48,7 @@ final class OnCassandra implements NodeSetup {
         }
     }
 
-    /** Where no server can run, the tests are aborted with the reason. */
+    /** Aborts the tests with the reason if no Cassandra server can run on this machine. */
     static void requireServer() {
         CassandraServer.findJavaIncompatibility().ifPresent(reason -> {
             throw new TestAbortedException(reason);

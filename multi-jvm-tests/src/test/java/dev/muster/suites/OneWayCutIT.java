@@ -13,12 +13,12 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** One direction of one link that is dead, for less time than a dead link makes a node unreachable. */
+/** Tests a link that fails in one direction, for less time than it takes a failed link to make a node unreachable. */
 @Tag("chaos")
 @ClusterTest(
         nodes = 3,
         faults = FaultKind.CUT,
-        jvmFlags = {OneWayCutIT.PATIENT_WITH_LINKS, Downing.LATE, Downing.PATIENT})
+        jvmFlags = {OneWayCutIT.PATIENT_WITH_LINKS, DowningFlags.LATE, DowningFlags.PATIENT})
 class OneWayCutIT {
     static final String PATIENT_WITH_LINKS = "-Dmuster.swim.local.link-failed-after=120s";
 
@@ -33,7 +33,7 @@ class OneWayCutIT {
     @ClusterTest(
             nodes = 4,
             faults = FaultKind.CUT,
-            jvmFlags = {OneWayCutIT.PATIENT_WITH_LINKS, Downing.LATE, Downing.PATIENT})
+            jvmFlags = {OneWayCutIT.PATIENT_WITH_LINKS, DowningFlags.LATE, DowningFlags.PATIENT})
     void a_reverse_cut_among_four_nodes_is_reported_as_a_dead_link_only(Cluster cluster) {
         requireOnlyLinksDown(cluster, cluster.node("n4"), cluster.node("n1"));
     }
@@ -44,19 +44,21 @@ class OneWayCutIT {
 
         FaultInForce cut = cluster.network().cut(from, to);
         long cutNanos = System.nanoTime();
-        ends.forEach(node -> Told.await(node, Kind.LINK_DOWN, cutNanos));
+        ends.forEach(node -> MembershipEventQueries.await(node, Kind.LINK_DOWN, cutNanos));
         cluster.during(
                 "nobody is unreachable",
                 LONGER_THAN_A_SUSPICION,
-                () -> Told.about(cluster, Kind.UNREACHABLE, cutNanos).isEmpty());
+                () -> MembershipEventQueries.about(cluster, Kind.UNREACHABLE, cutNanos)
+                        .isEmpty());
         cut.heal();
         long healNanos = System.nanoTime();
-        ends.forEach(node -> Told.await(node, Kind.LINK_UP, healNanos));
+        ends.forEach(node -> MembershipEventQueries.await(node, Kind.LINK_UP, healNanos));
 
         cluster.awaitAllUp();
-        assertThat(Told.about(cluster, Kind.LINK_DOWN, cutNanos))
+        assertThat(MembershipEventQueries.about(cluster, Kind.LINK_DOWN, cutNanos))
                 .as("nodes whose links were told to be down")
                 .isSubsetOf(from.address(), to.address());
-        assertThat(Told.about(cluster, Kind.UNREACHABLE, cutNanos)).isEmpty();
+        assertThat(MembershipEventQueries.about(cluster, Kind.UNREACHABLE, cutNanos))
+                .isEmpty();
     }
 }

@@ -34,7 +34,7 @@ class OutageIT {
             nodes = 2,
             formation = Formation.TOGETHER,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             faults = FaultKind.PARTITION,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
     class OfTwo extends Outages {}
@@ -44,7 +44,7 @@ class OutageIT {
             nodes = 3,
             formation = Formation.TOGETHER,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             faults = FaultKind.PARTITION,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
     class OfThree extends Outages {}
@@ -54,7 +54,7 @@ class OutageIT {
             nodes = 5,
             formation = Formation.TOGETHER,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             faults = FaultKind.PARTITION,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
     class OfFive extends Outages {}
@@ -181,7 +181,7 @@ class OutageIT {
         private static boolean answersAll(ClusterNode node) {
             List<String> ledgers = Load.ledgers();
             return !node.isTerminated()
-                    && node.<List<String>>call(member -> Asking.answering(member, new ArrayList<>(ledgers)))
+                    && node.<List<String>>call(member -> LedgerRequests.answering(member, new ArrayList<>(ledgers)))
                                     .size()
                             == ledgers.size();
         }

@@ -16,20 +16,23 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Networks in which some pairs hear each other and some do not. Whom the resolver keeps is its decision; what a user relies on
- * is that never two halves serve the same entity, and that nothing acknowledged is lost.
+ * Tests partitions in which only some pairs of nodes can communicate. The resolver may keep either side; the guarantee
+ * is that two sides never serve the same entity and that no acknowledged write is lost.
  */
 @Tag("chaos")
 class PartialPartitionIT {
-    /** Dead links count, the resolver decides, and who is downed has ended. */
+    /**
+     * Long enough for failed links to count as unreachability, for the resolver to decide, and for downed nodes to
+     * terminate.
+     */
     private static final Duration LONG = Duration.ofSeconds(20);
 
-    /** Some links are dead, but nobody is unreachable yet. */
+    /** Long enough for links to fail, but too short for a node to become unreachable. */
     private static final Duration SHORT = Duration.ofSeconds(3);
 
     /**
-     * TCP tries again after 0.2, 0.6, 1.4 and 3 s, so it gets through each time that the link is up. If it met the link only when that is
-     * down, that would be one long interruption.
+     * TCP retransmits after 0.2, 0.6, 1.4 and 3 s, so a retransmission succeeds in every period in which the link is
+     * up. If all of them fell into down periods, the test would see one long outage.
      */
     private static final Duration DOWN = Duration.ofSeconds(1);
 
@@ -41,7 +44,7 @@ class PartialPartitionIT {
             nodes = 3,
             formation = Formation.TOGETHER,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             faults = FaultKind.BRIDGE,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
     void two_nodes_connected_only_through_a_third_never_both_serve_an_entity(Cluster cluster, History history) {
@@ -54,7 +57,7 @@ class PartialPartitionIT {
             nodes = 5,
             formation = Formation.TOGETHER,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             faults = FaultKind.BRIDGE,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
     void two_halves_with_a_bridge_between_them_do_not_both_serve_an_entity(Cluster cluster, History history) {
@@ -70,7 +73,7 @@ class PartialPartitionIT {
             nodes = 5,
             formation = Formation.TOGETHER,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             faults = FaultKind.RING,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
     void in_a_ring_no_entity_is_served_twice(Cluster cluster, History history) {
@@ -82,7 +85,7 @@ class PartialPartitionIT {
             nodes = 5,
             formation = Formation.TOGETHER,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             faults = FaultKind.CUT,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
     void sides_of_a_one_way_partition_never_both_serve_an_entity(Cluster cluster, History history) {
@@ -95,7 +98,7 @@ class PartialPartitionIT {
             nodes = 5,
             formation = Formation.TOGETHER,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             faults = FaultKind.PARTITION,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
     void a_flapping_link_causes_no_member_to_be_removed(Cluster cluster, History history) {
@@ -113,7 +116,8 @@ class PartialPartitionIT {
             load.awaitAcknowledged(cluster, 200);
             cluster.note(load.toString());
         }
-        assertThat(Told.about(cluster, Kind.DOWNED, beginNanos)).isEmpty();
+        assertThat(MembershipEventQueries.about(cluster, Kind.DOWNED, beginNanos))
+                .isEmpty();
         Audit.requireValid(cluster, cluster.node("n1"), history);
     }
 

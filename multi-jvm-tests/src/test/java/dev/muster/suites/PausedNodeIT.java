@@ -19,19 +19,19 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A node that stands still for a while, as in a long garbage collection: what the others hold of it, and it of them. */
+/** Tests how a paused node, as in a long garbage collection, and the other nodes see each other. */
 @Tag("chaos")
 @ClusterTest(
         nodes = 5,
-        jvmFlags = {Downing.LATE, Downing.PATIENT})
+        jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
 class PausedNodeIT {
     private static final int SHORT_PAUSES = 3;
 
     @Test
     void pauses_shorter_than_the_minimum_suspicion_timeout_are_not_reported(Cluster cluster) {
-        Detection.begin(cluster);
+        FailureDetectorQueries.begin(cluster);
         ClusterNode third = cluster.node("n3");
-        Duration least = Detection.leastSuspicion(third);
+        Duration least = FailureDetectorQueries.leastSuspicion(third);
 
         for (int i = 0; i < SHORT_PAUSES; i++) {
             long beginNanos = System.nanoTime();
@@ -39,17 +39,21 @@ class PausedNodeIT {
             cluster.during(
                     "nobody is unreachable",
                     least.multipliedBy(6).dividedBy(10),
-                    () -> System.nanoTime() - beginNanos > least.toNanos() || Detection.nobodyUnreachable(cluster));
+                    () -> System.nanoTime() - beginNanos > least.toNanos()
+                            || FailureDetectorQueries.nobodyUnreachable(cluster));
             third.resume();
             Duration paused = Duration.ofNanos(System.nanoTime() - beginNanos);
             Assumptions.assumeTrue(
                     paused.compareTo(least) < 0,
                     () -> "this machine was too busy to end the pause in time: it took " + paused + " of " + least);
-            Detection.awaitAllAlive(cluster);
+            FailureDetectorQueries.awaitAllAlive(cluster);
         }
 
-        cluster.during("nobody is unreachable", least.multipliedBy(2), () -> Detection.nobodyUnreachable(cluster));
-        assertThat(Detection.told(cluster, Suspected.class).values())
+        cluster.during(
+                "nobody is unreachable",
+                least.multipliedBy(2),
+                () -> FailureDetectorQueries.nobodyUnreachable(cluster));
+        assertThat(FailureDetectorQueries.told(cluster, Suspected.class).values())
                 .as("suspicions, which the pauses were long enough for")
                 .isNotEmpty()
                 .allSatisfy(about -> assertThat(about).containsOnly(third.address()));
@@ -57,10 +61,10 @@ class PausedNodeIT {
 
     @Test
     void a_longer_pause_is_reported_by_all_and_refuted_without_suspecting_other_nodes(Cluster cluster) {
-        Detection.begin(cluster);
+        FailureDetectorQueries.begin(cluster);
         ClusterNode third = cluster.node("n3");
         String address = third.address();
-        Map<String, Long> before = Detection.incarnations(third, cluster);
+        Map<String, Long> before = FailureDetectorQueries.incarnations(third, cluster);
         assertThat(before).containsOnlyKeys("n1", "n2", "n4", "n5");
 
         third.pause();
@@ -68,38 +72,38 @@ class PausedNodeIT {
                 "every other node reports the paused one",
                 Cluster.PATIENCE,
                 () -> cluster.awake().stream()
-                        .allMatch(node ->
-                                Detection.toldTo(node, Unreachable.class).contains(address)));
+                        .allMatch(node -> FailureDetectorQueries.toldTo(node, Unreachable.class)
+                                .contains(address)));
         assertThat(cluster.awake())
                 .hasSize(4)
                 .allSatisfy(node ->
                         assertThat(node.members()).as("seen by %s", node.name()).contains(address + " UP unreachable"));
         third.resume();
         cluster.awaitAllUp();
-        Detection.awaitAllAlive(cluster);
+        FailureDetectorQueries.awaitAllAlive(cluster);
 
-        Map<String, Long> after = Detection.incarnations(third, cluster);
+        Map<String, Long> after = FailureDetectorQueries.incarnations(third, cluster);
         assertThat(after).containsOnlyKeys("n1", "n2", "n4", "n5");
         after.forEach((name, incarnation) ->
                 assertThat(incarnation).as("held by %s", name).isGreaterThan(before.get(name)));
         cluster.during(
                 "no other than the paused node was unreachable",
-                Detection.leastSuspicion(third).multipliedBy(2),
-                () -> Detection.onlyUnreachable(address, cluster));
-        assertThat(Detection.toldTo(third, Unreachable.class)).isEmpty();
+                FailureDetectorQueries.leastSuspicion(third).multipliedBy(2),
+                () -> FailureDetectorQueries.onlyUnreachable(address, cluster));
+        assertThat(FailureDetectorQueries.toldTo(third, Unreachable.class)).isEmpty();
         assertThat(suspectedBy(cluster.nodes("n1", "n2", "n4", "n5")))
                 .as("who was slow, and not only for the one that woke")
-                .containsAll(Detection.toldTo(third, Suspected.class));
+                .containsAll(FailureDetectorQueries.toldTo(third, Suspected.class));
     }
 
     private static Set<String> suspectedBy(List<ClusterNode> nodes) {
         Set<String> suspected = new TreeSet<>();
-        nodes.forEach(node -> suspected.addAll(Detection.toldTo(node, Suspected.class)));
+        nodes.forEach(node -> suspected.addAll(FailureDetectorQueries.toldTo(node, Suspected.class)));
         return suspected;
     }
 
     @Test
-    @ClusterTest(nodes = 3, entities = Ledger.class, setup = Here.class)
+    @ClusterTest(nodes = 3, entities = Ledger.class, setup = ActivationTracker.class)
     void a_node_replaced_during_a_pause_stops_serving_its_entities_and_terminates(Cluster cluster, History history) {
         wakeAfterReplacement(cluster, history);
 
@@ -107,28 +111,31 @@ class PausedNodeIT {
     }
 
     @Test
-    @ClusterTest(nodes = 3, entities = Ledger.class, setup = Here.class)
+    @ClusterTest(nodes = 3, entities = Ledger.class, setup = ActivationTracker.class)
     void history_check_detects_a_node_that_ignores_its_lease_and_overlaps_its_replacement(
             Cluster cluster, History history) {
-        cluster.node("n3").run(Heedless::make);
+        cluster.node("n3").run(LeaseBypass::make);
 
         wakeAfterReplacement(cluster, history);
 
         assertThat(Checks.singleInstance(history.transcript())).isInstanceOf(Verdict.Violation.class);
     }
 
-    /** Nobody writes when the node is paused: a process that stands still inside a write keeps the embedded journal locked for all. */
+    /**
+     * Pauses the node between requests, because a process paused inside a write keeps the embedded journal locked for
+     * all nodes.
+     */
     private static void wakeAfterReplacement(Cluster cluster, History history) {
         cluster.awaitAllUp();
         ClusterNode third = cluster.node("n3");
         List<ClusterNode> others = cluster.nodes("n1", "n2");
-        third.run(Restless::begin);
-        Restless.awaitAnswers(cluster, third);
+        third.run(LedgerPoller::begin);
+        LedgerPoller.awaitAnswers(cluster, third);
         try (Load load = Load.begin(history, others)) {
             load.awaitAcknowledged(cluster, 100);
             load.betweenRequests(third::pause);
             cluster.awaitUp(others, Cluster.PATIENCE);
-            Restless.awaitAnswers(cluster, others.get(0));
+            LedgerPoller.awaitAnswers(cluster, others.get(0));
             third.resume();
             third.awaitTerminated(Cluster.PATIENCE);
             load.awaitAcknowledged(cluster, 100);

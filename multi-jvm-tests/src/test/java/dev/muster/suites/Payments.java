@@ -16,10 +16,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends payments to {@link Account}s at a fixed rate, whether or not earlier ones have been answered, and records each outcome.
+ * Sends payments to {@link Account}s at a fixed rate, whether or not earlier ones have been answered, and records each
+ * outcome.
  *
- * <p>Even ids are transfers with {@code once} and {@code thenSend}. Odd ids are deposits with a plain {@code ask}, which exposes
- * failures that the retries of {@code once} would hide.
+ * <p>Even ids are transfers with {@code once} and {@code thenSend}. Odd ids are deposits with a plain {@code ask},
+ * which exposes failures that the retries of {@code once} would hide.
  */
 final class Payments implements AutoCloseable {
     /** Enough accounts that some are first activated during a fault. */

@@ -15,10 +15,13 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** A PostgreSQL server of a test's own, on a free port of the loopback address. Its programs are those on the path, or where Debian puts them. */
+/**
+ * A private PostgreSQL server on a free loopback port. Its binaries are looked up on the path and in Debian's install
+ * location.
+ */
 final class Postgres {
     private static final Path DEBIAN = Path.of("/usr/lib/postgresql");
-    /** PostgreSQL does not run as root. */
+    /** PostgreSQL refuses to run as root. */
     private static final boolean IS_ROOT = "root".equals(System.getProperty("user.name"));
 
     private static final String NOBODY = "65534";
@@ -28,7 +31,7 @@ final class Postgres {
     private final String password = UUID.randomUUID().toString();
     private final int port;
 
-    /** One whose files are in an empty folder. Aborts the test if the programs are not found. */
+    /** Prepares a server in an empty directory. Aborts the test if PostgreSQL is not installed. */
     Postgres(Path folder) throws IOException {
         Optional<Path> found = programs();
         assumeTrue(found.isPresent(), "PostgreSQL is not installed: initdb is neither on the path nor in " + DEBIAN);

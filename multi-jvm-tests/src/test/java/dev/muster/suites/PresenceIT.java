@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Sessions of nodes that are lost vanish everywhere, and none of them comes back as a ghost. */
+/** Tests that the sessions of a lost node disappear on all nodes and never reappear. */
 @Tag("chaos")
 @ClusterTest(nodes = 3)
 class PresenceIT {
@@ -66,13 +66,13 @@ class PresenceIT {
     @ClusterTest(
             nodes = 3,
             faults = FaultKind.PARTITION,
-            jvmFlags = {Downing.LATE, Downing.PATIENT})
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     void sessions_of_an_unreachable_node_remain_and_are_not_duplicated_after_the_heal(Cluster cluster) {
         ClusterNode lost = joinOnAll(cluster);
         List<ClusterNode> others = others(cluster, lost);
 
         FaultInForce cut = cluster.network().isolate(lost);
-        Sight.awaitUnreachable(others, List.of(lost));
+        ReachabilityQueries.awaitUnreachable(others, List.of(lost));
         requireShown(others, cluster.nodes());
         cut.heal();
 

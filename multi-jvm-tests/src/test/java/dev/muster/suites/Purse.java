@@ -3,7 +3,7 @@ package dev.muster.suites;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 
-/** Money, which must move once. Its state is what is in it. */
+/** A balance for testing that money moves exactly once. */
 final class Purse extends EventSourcedEntity<Purse, Long, Purse.Moved> {
     record Moved(long cents) {}
 
@@ -11,7 +11,7 @@ final class Purse extends EventSourcedEntity<Purse, Long, Purse.Moved> {
 
     record Withdraw(long cents) implements Request<Purse, Long> {}
 
-    /** Moves money to another purse: it leaves with the write, and arrives once. */
+    /** Debits this purse and sends the deposit through the outbox, so it arrives exactly once. */
     record Send(String purse, long cents) implements Request<Purse, Long> {}
 
     record Balance() implements Request<Purse, Long> {}

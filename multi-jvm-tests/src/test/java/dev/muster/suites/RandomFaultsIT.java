@@ -11,13 +11,13 @@ import dev.muster.testkit.PlanRun;
 import dev.muster.testkit.history.History;
 import org.junit.jupiter.api.Tag;
 
-/** Plans that nobody thought of. */
+/** Runs a ledger workload under randomly generated fault plans. */
 @Tag("chaos")
 @ClusterTest(
         nodes = 4,
         formation = Formation.TOGETHER,
         entities = Ledger.class,
-        setup = Here.class,
+        setup = ActivationTracker.class,
         network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
 class RandomFaultsIT {
     @ClusterProperty(

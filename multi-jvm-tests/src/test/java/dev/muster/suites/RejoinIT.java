@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that come back at their addresses, with the seeds they always had, find the cluster that went on without them. */
+/** Tests that nodes restarted with the same address and seeds rejoin the cluster that kept running without them. */
 @Tag("chaos")
 @ClusterTest(nodes = 5, formation = Formation.TOGETHER)
 class RejoinIT {
@@ -19,8 +19,8 @@ class RejoinIT {
     void the_first_seed_rejoins_instead_of_forming_a_cluster_however_fast_it_restarts(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode first = cluster.node("n1");
-        List<String> others = Runs.seenBy(cluster.node("n2"));
-        others.remove(Runs.of(first));
+        List<String> others = NodeIds.seenBy(cluster.node("n2"));
+        others.remove(NodeIds.of(first));
 
         first.kill();
         first.restart();
@@ -33,15 +33,15 @@ class RejoinIT {
     void a_minority_that_was_downed_and_restarted_rejoins_without_help(Cluster cluster) {
         cluster.awaitAllUp();
         List<ClusterNode> minority = List.of(cluster.node("n1"), cluster.node("n4"));
-        List<String> majority = Runs.seenBy(cluster.node("n2"));
-        minority.forEach(node -> majority.remove(Runs.of(node)));
+        List<String> majority = NodeIds.seenBy(cluster.node("n2"));
+        minority.forEach(node -> majority.remove(NodeIds.of(node)));
 
         minority.forEach(ClusterNode::pause);
         cluster.await(
                 "the majority removes the minority",
                 Cluster.PATIENCE,
                 () -> cluster.awake().stream()
-                        .allMatch(node -> Runs.seenBy(node).equals(majority)));
+                        .allMatch(node -> NodeIds.seenBy(node).equals(majority)));
         minority.forEach(ClusterNode::resume);
         for (ClusterNode node : minority) {
             cluster.await(
@@ -58,9 +58,9 @@ class RejoinIT {
 
     private static void requireOneCluster(Cluster cluster, List<String> stayed, List<ClusterNode> returned) {
         List<String> expected = new ArrayList<>(stayed);
-        returned.forEach(node -> expected.add(Runs.of(node)));
+        returned.forEach(node -> expected.add(NodeIds.of(node)));
         assertThat(cluster.nodes())
-                .allSatisfy(node -> assertThat(Runs.seenBy(node))
+                .allSatisfy(node -> assertThat(NodeIds.seenBy(node))
                         .as("seen by %s", node.name())
                         .containsExactlyInAnyOrderElementsOf(expected));
     }

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Entities that live by their timers are there all the time, though nobody asks them anything. */
+/** Tests that remembered entities, which are driven only by timers, stay active without receiving requests. */
 @Tag("chaos")
 @ClusterTest(nodes = 3, setup = RememberedIT.Remembering.class)
 class RememberedIT {
@@ -53,7 +53,7 @@ class RememberedIT {
         Checks.singleInstance(history.transcript()).requireValid();
     }
 
-    /** Prints for how long they were away, plus up to 300 ms between two signs. */
+    /** Prints the longest downtime of an entity, which includes up to 300 ms between two activity reports. */
     @Test
     void remembered_entities_reactivate_when_their_node_leaves(Cluster cluster) {
         post(cluster);
@@ -99,22 +99,22 @@ class RememberedIT {
     private static void awaitAll(Cluster cluster) {
         cluster.await("each sentry is at one place", Cluster.PATIENCE, () -> {
             List<String> living = new ArrayList<>();
-            cluster.living().forEach(node -> living.addAll(node.call(member -> Here.living())));
+            cluster.living().forEach(node -> living.addAll(node.call(member -> ActivationTracker.living())));
             assertThat(living).containsExactlyInAnyOrderElementsOf(SENTRIES);
             return true;
         });
     }
 
-    /** Hosts them. */
+    /** Hosts {@code Sentry} as a remembered entity type. */
     static final class Remembering implements NodeSetup {
         @Override
         public void prepare(String name, Node.Builder node) {
-            new Here().prepare(name, node);
+            new ActivationTracker().prepare(name, node);
             node.entity(Sentry.class, Sentry::new, EntitySettings.defaults().withRemember(Remember.ENTITIES));
         }
     }
 
-    /** Looks around ten times a second. */
+    /** Handles a timer message ten times a second. */
     static final class Sentry extends Entity<Sentry> {
         record Begin() implements Request<Sentry, Void> {}
 
@@ -123,20 +123,20 @@ class RememberedIT {
         Sentry() {
             on(Begin.class, begin -> done());
             on(Look.class, look -> {
-                Here.acted(id());
+                ActivationTracker.acted(id());
                 return done();
             });
         }
 
         @Override
         protected void onActivate() {
-            Here.began(id());
+            ActivationTracker.began(id());
             timers().every("look", Duration.ofMillis(100), new Look());
         }
 
         @Override
         protected void onPassivate() {
-            Here.ended(id());
+            ActivationTracker.ended(id());
         }
     }
 }

@@ -20,7 +20,7 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Reminders come once, and not too early, whoever dies while they are due. */
+/** Tests that reminders fire exactly once and never early, even if nodes are killed while they are due. */
 @ClusterTest(nodes = 3, entities = Sleeper.class)
 class RemindersIT {
     private static final int AT_ONCE = 500;
@@ -34,7 +34,7 @@ class RemindersIT {
 
     @Test
     @Tag("chaos")
-    @ClusterTest(nodes = 3, entities = Sleeper.class, jvmFlags = "-Xmx1500m") // one node may get all of them
+    @ClusterTest(nodes = 3, entities = Sleeper.class, jvmFlags = "-Xmx1500m") // One node may host all the entities.
     void a_hundred_thousand_reminders_fire_within_a_minute(Cluster cluster) {
         requireReminders(cluster, 100_000, 60_000);
     }
@@ -42,7 +42,8 @@ class RemindersIT {
     private static void requireReminders(Cluster cluster, int count, long withinMillis) {
         cluster.awaitAllUp();
         ClusterNode client = cluster.node("n1");
-        // Reminders for tomorrow show how long it takes to set all, and must be replaced.
+        // First set reminders for tomorrow to measure how long setting all of them takes. The second pass must replace
+        // them.
         long beginMillis = System.currentTimeMillis();
         sleep(client, count, beginMillis + TimeUnit.DAYS.toMillis(1), withinMillis);
         long firstDueMillis = 2 * System.currentTimeMillis() - beginMillis;
@@ -72,7 +73,7 @@ class RemindersIT {
         assertThat(late.get(0)).as("the least lateness").isNotNegative();
     }
 
-    /** Spreads the reminders evenly over a time. */
+    /** Sets reminders spread evenly over {@code withinMillis}. */
     private static void sleep(ClusterNode client, int count, long fromMillis, long withinMillis) {
         client.call(
                 node -> askAll(
@@ -86,7 +87,7 @@ class RemindersIT {
                 PATIENCE);
     }
 
-    /** Reads the log, as a request would bring a sleeper and its shard into memory. */
+    /** Reads the event log, because a request would activate the entity and its shard. */
     private static int awaitEvents(Node node, int count) {
         return node.eventsOf(Sleeper.class)
                 .after(EventOffset.START)

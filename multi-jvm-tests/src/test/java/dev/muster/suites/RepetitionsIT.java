@@ -12,8 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The core of the smoke suites, again and again: a cluster forms, is cut, heals and agrees. None of it may ever fail;
- * {@code -Drepetitions=200} looks longer for a run that does.
+ * Repeats the core of the smoke suites to detect flakiness: a cluster forms, is partitioned, heals and converges. Use
+ * {@code -Drepetitions=200} for a longer search.
  */
 @Tag("chaos")
 @ClusterTest(nodes = 3, faults = FaultKind.PARTITION)

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Replicated data and presence while nodes are killed, replaced and slow. {@link ConvergenceIT} is the same for the network
- * between them.
+ * Tests replicated data and presence while nodes are killed, replaced or slow. {@link ConvergenceIT} covers network
+ * faults.
  */
 @Tag("chaos")
 class ReplicaFaultsIT {
@@ -44,7 +44,7 @@ class ReplicaFaultsIT {
     @Test
     @ClusterTest(
             nodes = 3,
-            jvmFlags = {Downing.LATE, Downing.PATIENT})
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     void three_nodes_lose_no_data_or_members_while_one_is_slow_and_paused(Cluster cluster) {
         requireKeptWithSlowNode(cluster);
     }
@@ -52,33 +52,33 @@ class ReplicaFaultsIT {
     @Test
     @ClusterTest(
             nodes = 5,
-            jvmFlags = {Downing.LATE, Downing.PATIENT})
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     void five_nodes_lose_no_data_or_members_while_one_is_slow_and_paused(Cluster cluster) {
         requireKeptWithSlowNode(cluster);
     }
 
     private static void requireKeptAfterKill(Cluster cluster) {
-        Marks marks = begun(cluster);
+        ReplicatedWrites marks = begun(cluster);
         ClusterNode lost = cluster.node("n2");
         List<ClusterNode> others = without(cluster, lost);
-        Marks.flush(lost);
+        ReplicatedWrites.flush(lost);
 
-        others.forEach(node -> node.run(Vanished::watch));
+        others.forEach(node -> node.run(SessionsRemoved::watch));
         marks.makeAtRisk(lost, MARKS);
         lost.kill();
         marks.make(others, MARKS);
         marks.awaitPresent(others);
-        others.forEach(node -> Vanished.requireSoon(cluster, node));
+        others.forEach(node -> SessionsRemoved.requireSoon(cluster, node));
 
         lost.restart();
         cluster.awaitAllUp();
         marks.make(cluster.nodes(), MARKS);
-        Marks.join(List.of(lost));
+        ReplicatedWrites.join(List.of(lost));
         marks.requireKept();
     }
 
     private static void requireKeptWhileReplaced(Cluster cluster) {
-        Marks marks = begun(cluster);
+        ReplicatedWrites marks = begun(cluster);
         for (ClusterNode leaving : cluster.nodes()) {
             marks.make(List.of(leaving), MARKS);
             leaving.stop();
@@ -86,13 +86,13 @@ class ReplicaFaultsIT {
             marks.awaitPresent(without(cluster, leaving));
             leaving.restart();
             cluster.awaitAllUp();
-            Marks.join(List.of(leaving));
+            ReplicatedWrites.join(List.of(leaving));
         }
         marks.requireKept();
     }
 
     private static void requireKeptWithSlowNode(Cluster cluster) {
-        Marks marks = begun(cluster);
+        ReplicatedWrites marks = begun(cluster);
         ClusterNode slow = cluster.node("n2");
         List<ClusterNode> others = without(cluster, slow);
 
@@ -107,17 +107,17 @@ class ReplicaFaultsIT {
                 "the session of the node that stands still is there",
                 Duration.ofSeconds(3),
                 () -> others.stream()
-                        .allMatch(
-                                node -> node.<List<String>>call(Marks::present).contains(slow.name())));
+                        .allMatch(node -> node.<List<String>>call(ReplicatedWrites::present)
+                                .contains(slow.name())));
         slow.resume();
 
         marks.requireKept();
     }
 
-    private static Marks begun(Cluster cluster) {
+    private static ReplicatedWrites begun(Cluster cluster) {
         cluster.awaitAllUp();
-        Marks marks = new Marks(cluster);
-        Marks.join(cluster.nodes());
+        ReplicatedWrites marks = new ReplicatedWrites(cluster);
+        ReplicatedWrites.join(cluster.nodes());
         marks.awaitPresent(cluster.nodes());
         marks.make(cluster.nodes(), MARKS);
         return marks;

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** One client at each node that writes and reads a replicated counter, a set and a register there, and keeps to that node. */
+/** One client per node that writes and reads a replicated counter, set and register, always on that node. */
 final class ReplicaLoad implements AutoCloseable {
     private static final String COUNTER = "count";
     private static final String SET = "tags";
@@ -26,7 +26,7 @@ final class ReplicaLoad implements AutoCloseable {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long END_MILLIS = 60_000;
 
-    /** What a node holds of all of it. */
+    /** The replicated state on one node. */
     record Held(long count, List<String> tags, String title) implements Serializable {
         static Held of(Node node) {
             return new Held(readCount(node), readTags(node), readTitle(node));
@@ -56,7 +56,7 @@ final class ReplicaLoad implements AutoCloseable {
         return load;
     }
 
-    /** Waits until so much more was written. */
+    /** Waits until {@code more} further writes are done. */
     void awaitWritten(Cluster cluster, int more) {
         long enough = written.get() + more;
         cluster.await(more + " more writes", Cluster.PATIENCE, () -> written.get() >= enough);
@@ -80,7 +80,7 @@ final class ReplicaLoad implements AutoCloseable {
         }
     }
 
-    /** Reads everything at every node once more, after all replicas have become equal. */
+    /** Records a final read of every value on every node. Call it after the replicas have converged. */
     static void readAll(History history, Collection<ClusterNode> nodes) {
         nodes.forEach(node -> {
             read(history, node, new Operation.CounterRead(COUNTER), () -> node.call(ReplicaLoad::readCount));

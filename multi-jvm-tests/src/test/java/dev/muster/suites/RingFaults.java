@@ -35,8 +35,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three nodes move money on three Cassandra servers with three replicas, while servers and nodes fail. At most one server is out at
- * a time, so a request may fail only while a Muster node is being replaced. Subclasses choose the servers' settings.
+ * Three nodes move money on three Cassandra servers with three replicas, while servers and nodes fail. At most one
+ * server is out at a time, so a request may fail only while a Muster node is being replaced. Subclasses choose the
+ * servers' settings.
  */
 @Tag("chaos")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -235,7 +236,10 @@ abstract class RingFaults {
         System.out.println("ring: " + outcomes.size() + " payments, " + events + " events stored and consumed");
     }
 
-    /** Repeats every failed transfer and a sample of the others with their old keys. Each must then have run exactly once. */
+    /**
+     * Repeats every failed transfer and a sample of the others with their old keys. Each must then have run exactly
+     * once.
+     */
     private static void repeatTransfers(ClusterNode client, List<Outcome> outcomes) {
         for (Outcome outcome : outcomes) {
             if (Payments.isTransfer(outcome.id()) && (!outcome.isAcknowledged() || outcome.id() % REPEAT_EVERY == 0)) {

@@ -18,16 +18,16 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Every node is stopped in good order and started again, while clients work through the others. */
-@ClusterTest(nodes = 5, entities = Ledger.class, setup = Here.class)
+/** Tests graceful restarts of nodes while clients send requests through the others. */
+@ClusterTest(nodes = 5, entities = Ledger.class, setup = ActivationTracker.class)
 class RollingRestartIT {
     @Test
     @Tag("smoke")
     @ClusterTest(
             nodes = 3,
             entities = Ledger.class,
-            setup = Here.class,
-            jvmFlags = {Downing.LATE, Downing.PATIENT})
+            setup = ActivationTracker.class,
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     void every_request_gets_a_reply_while_the_oldest_node_restarts(Cluster cluster, History history) {
         requireAllAnswered(cluster, history, List.of(cluster.nodes("n1")));
     }

@@ -16,25 +16,25 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * User messages that fill the stream between nodes must not be taken for the silence of a node.
+ * Tests that user messages saturating the stream between nodes do not make a node look unresponsive.
  *
- * <p>They take all processors of this machine as well, for which {@link Profile#LOCAL} is too impatient to suspect nobody;
- * they hold the ordinary stream up much longer than the other profile waits for an answer.
+ * <p>The flood also uses all processors, which would cause suspicions with the short timeouts of {@link Profile#LOCAL}.
+ * The test therefore uses the LAN profile, whose probe timeout is still far below the delay on the ordinary stream.
  */
 @Tag("chaos")
 @ClusterTest(
         nodes = 5,
         setup = SaturatedStreamIT.OnNetwork.class,
-        jvmFlags = {Downing.LATE, Downing.PATIENT})
+        jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
 class SaturatedStreamIT {
     private static final Duration SATURATED_FOR = Duration.ofSeconds(20);
 
     @Test
     void no_node_is_suspected_while_user_messages_saturate_the_ordinary_stream(Cluster cluster) {
-        Detection.begin(cluster);
+        FailureDetectorQueries.begin(cluster);
         ClusterNode first = cluster.node("n1");
         String target = cluster.node("n2").address();
-        Duration patience = Detection.probeTimeout(first);
+        Duration patience = FailureDetectorQueries.probeTimeout(first);
         cluster.nodes().forEach(node -> node.run(Flood::open));
 
         cluster.nodes().forEach(node -> flood(node, cluster));
@@ -42,7 +42,7 @@ class SaturatedStreamIT {
                 "a user message takes longer than the answer to a probe may",
                 Cluster.PATIENCE,
                 () -> first.call(node -> Flood.roundTrip(node, target)).compareTo(patience) > 0);
-        cluster.during("nobody is unreachable", SATURATED_FOR, () -> Detection.nobodyUnreachable(cluster));
+        cluster.during("nobody is unreachable", SATURATED_FOR, () -> FailureDetectorQueries.nobodyUnreachable(cluster));
         Duration last = first.call(node -> Flood.roundTrip(node, target));
         cluster.nodes().forEach(node -> node.run(Flood::end));
 
@@ -51,7 +51,7 @@ class SaturatedStreamIT {
                 .allSatisfy(node -> assertThat(node.<Long>call(member -> Flood.received()))
                         .as("bytes received by %s", node.name())
                         .isGreaterThan(100_000_000));
-        assertThat(Detection.told(cluster, Suspected.class)).isEmpty();
+        assertThat(FailureDetectorQueries.told(cluster, Suspected.class)).isEmpty();
     }
 
     static final class OnNetwork implements NodeSetup {

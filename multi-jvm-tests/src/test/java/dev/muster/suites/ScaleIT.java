@@ -8,9 +8,9 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Nodes are added and taken away while clients work. */
+/** Tests adding and removing nodes under load. */
 @Tag("chaos")
-@ClusterTest(nodes = 2, entities = Ledger.class, setup = Here.class)
+@ClusterTest(nodes = 2, entities = Ledger.class, setup = ActivationTracker.class)
 class ScaleIT {
     @Test
     void nothing_is_lost_when_a_third_node_joins_takes_over_shards_and_leaves(Cluster cluster, History history) {
@@ -59,7 +59,9 @@ class ScaleIT {
         Audit.requireValid(cluster, cluster.node("n3"), history);
     }
 
-    /** A shard that nobody hosts goes to a node that joins without any having to move. */
+    /**
+     * Allocates all shards first. Otherwise a joining node could get unallocated shards, and no hand-off would occur.
+     */
     private static void hostAllShards(Cluster cluster) {
         cluster.node("n1").run(node -> {
             for (int number = 0; number < 200; number++) {

@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Sleeps until it is reminded. Its state is by how many milliseconds each reminder was late. */
+/** An entity that sets a reminder. Its state lists how many milliseconds late each reminder fired. */
 final class Sleeper extends EventSourcedEntity<Sleeper, List<Long>, Sleeper.Woken> {
     record Woken(long lateMillis) {}
 

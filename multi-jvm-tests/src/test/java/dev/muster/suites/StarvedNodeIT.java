@@ -12,19 +12,19 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A node that gets too little processor time, and so finds everybody else slow. */
+/** Tests a node that is starved of CPU time, to which all other nodes therefore appear slow. */
 @Tag("chaos")
 @ClusterTest(
         nodes = 5,
         entities = Counter.class,
-        jvmFlags = {Downing.LATE, Downing.PATIENT})
+        jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
 class StarvedNodeIT {
     private static final double SHARE = 0.1;
     private static final Duration STARVED_FOR = Duration.ofSeconds(30);
 
     @Test
     void a_node_limited_to_a_tenth_of_a_processor_accuses_no_healthy_node_under_load(Cluster cluster) {
-        Detection.begin(cluster);
+        FailureDetectorQueries.begin(cluster);
         ClusterNode third = cluster.node("n3");
         String address = third.address();
         cluster.nodes().forEach(node -> node.run(Work::begin));
@@ -34,7 +34,7 @@ class StarvedNodeIT {
         cluster.during(
                 "no other than the starved node is unreachable",
                 STARVED_FOR,
-                () -> Detection.onlyUnreachable(address, cluster));
+                () -> FailureDetectorQueries.onlyUnreachable(address, cluster));
         Duration used = processorTime(third).minus(before);
         third.unlimited();
 
@@ -47,9 +47,9 @@ class StarvedNodeIT {
                         .as("requests of %s that were answered", node.name())
                         .isGreaterThan(20));
         cluster.awaitAllUp();
-        Detection.awaitAllAlive(cluster);
-        assertThat(Detection.onlyUnreachable(address, cluster)).isTrue();
-        assertThat(Detection.told(cluster, Suspected.class).values())
+        FailureDetectorQueries.awaitAllAlive(cluster);
+        assertThat(FailureDetectorQueries.onlyUnreachable(address, cluster)).isTrue();
+        assertThat(FailureDetectorQueries.told(cluster, Suspected.class).values())
                 .as("suspicions")
                 .allSatisfy(about -> assertThat(about).containsOnly(address));
     }
@@ -62,7 +62,7 @@ class StarvedNodeIT {
                 .orElseThrow();
     }
 
-    /** In a node's JVM: asks entities all over the cluster, with some requests under way at any time. */
+    /** Sends requests to entities across the cluster from a node's JVM, keeping several in flight. */
     static final class Work {
         private static final int REQUESTS_UNDER_WAY = 4;
         private static final AtomicLong DONE = new AtomicLong();

@@ -14,12 +14,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The first requests of nodes that have just started and get little processor time. The requests have the usual timeout. */
+/** Tests the first requests on newly started nodes with little CPU time. The requests use the default timeout. */
 @Tag("chaos")
 class StarvedStartIT {
     private static final int ENTITIES = 2000;
 
-    /** Stores nothing. */
+    /** An entity without persistent state. */
     static final class Guest extends Entity<Guest> {
         record Greet() implements Request<Guest, Void> {}
 
@@ -54,7 +54,7 @@ class StarvedStartIT {
                 .isEqualTo(20_000);
     }
 
-    /** Asks so many times at once, and counts the answers. */
+    /** Sends all requests concurrently and returns the number of successful replies. */
     private static long answered(Node node, int requests) {
         long beginNanos = System.nanoTime();
         List<CompletableFuture<Boolean>> asked = IntStream.range(0, requests)

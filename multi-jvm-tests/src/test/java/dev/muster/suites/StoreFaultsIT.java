@@ -21,17 +21,17 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The embedded journal when processes stand still, or its disk is full. */
+/** Tests the embedded journal with paused processes and a full disk. */
 @ClusterTest(nodes = 3, entities = Ledger.class)
 class StoreFaultsIT {
     private static final String ID = "one";
-    /** How long a write waits for the lock, and some more. */
+    /** The time that a write waits for the lock, plus a margin. */
     private static final Duration BOUND = Duration.ofSeconds(5);
 
-    /** How long a request waits that may be tried again. */
+    /** The timeout of a request that the test may retry. */
     private static final Duration TRY = Duration.ofSeconds(15);
 
-    /** What a node was told of its request. */
+    /** The outcome of a request, as its caller saw it. */
     record Outcome(String text) implements Serializable {}
 
     @Test
@@ -39,15 +39,18 @@ class StoreFaultsIT {
     void a_write_paused_across_a_takeover_is_rejected_and_its_caller_notified(Cluster cluster) {
         requireStaleWriteRefused(cluster, owner -> {
             String data = owner.call(node -> node.settings().storage().data().toString());
-            FileLock lock = FileLock.take(Path.of(data));
-            return new Obstacle(() -> owner.call(node -> FileLock.isAwaited()), lock::close, () -> {});
+            JournalWriteLock lock = JournalWriteLock.take(Path.of(data));
+            return new Obstacle(() -> owner.call(node -> JournalWriteLock.isAwaited()), lock::close, () -> {});
         });
     }
 
-    /** Something that keeps a write from getting through. */
+    /** Holds up a write, with callbacks for when its node has been paused and replaced. */
     record Obstacle(BooleanSupplier isMet, Runnable whenPaused, Runnable whenReplaced) {}
 
-    /** A node stands still inside a write, another takes over, and the first goes on. */
+    /**
+     * Pauses a node inside a write, lets another node take over, and asserts that the write is rejected when the first
+     * node resumes.
+     */
     static void requireStaleWriteRefused(Cluster cluster, Function<ClusterNode, Obstacle> before) {
         cluster.awaitAllUp();
         add(cluster.node("n1"), "first");
@@ -89,7 +92,7 @@ class StoreFaultsIT {
         ClusterNode still = cluster.anyOther(owner);
         List<ClusterNode> others =
                 cluster.nodes().stream().filter(node -> node != still).toList();
-        still.run(FileLock::keep);
+        still.run(JournalWriteLock::keep);
 
         still.pause();
         cluster.awaitUp(others, Cluster.PATIENCE);
@@ -147,7 +150,7 @@ class StoreFaultsIT {
         assertThat(senders(node)).startsWith("before").endsWith("after");
     }
 
-    /** Adds a line, and says what came of it. */
+    /** Adds a line and returns "stored" or a description of the failure. */
     private static String add(ClusterNode through, String sender) {
         return through.call(node -> outcome(node, sender, TRY));
     }
@@ -172,9 +175,9 @@ class StoreFaultsIT {
         asking.start();
     }
 
-    /** Those of all lines, in order. */
+    /** Returns the sender of each line, in order. */
     private static List<String> senders(ClusterNode through) {
-        List<Ledger.Line> lines = through.call(node -> Asking.lines(node, ID));
+        List<Ledger.Line> lines = through.call(node -> LedgerRequests.lines(node, ID));
         return lines.stream().map(Ledger.Line::sender).toList();
     }
 

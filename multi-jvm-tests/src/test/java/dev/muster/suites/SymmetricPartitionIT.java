@@ -17,17 +17,17 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Two sides that hear nothing of each other, for a short while and for long. */
+/** Tests short and long partitions that completely separate two groups of nodes. */
 class SymmetricPartitionIT {
     @Nested
     @Tag("chaos")
     @ClusterTest(
             nodes = 5,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             faults = FaultKind.PARTITION,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY},
-            jvmFlags = {Downing.LATE, Downing.PATIENT})
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     class ShorterThanDowning {
         @Test
         void all_nodes_reunite_after_the_partition_and_nothing_is_lost(Cluster cluster, History history) {
@@ -38,8 +38,8 @@ class SymmetricPartitionIT {
             try (Load load = Load.begin(history, cluster.nodes())) {
                 load.awaitAcknowledged(cluster, 200);
                 FaultInForce partition = cluster.network().partition(left, right);
-                Sight.awaitUnreachable(left, right);
-                Sight.awaitUnreachable(right, left);
+                ReachabilityQueries.awaitUnreachable(left, right);
+                ReachabilityQueries.awaitUnreachable(right, left);
                 Clicks.add(cluster.nodes());
                 partition.heal();
                 cluster.awaitAllUp();
@@ -62,7 +62,7 @@ class SymmetricPartitionIT {
     @ClusterTest(
             nodes = 3,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             faults = FaultKind.PARTITION,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
     class LongerForOne {
@@ -78,7 +78,7 @@ class SymmetricPartitionIT {
             nodes = 5,
             formation = Formation.TOGETHER,
             entities = Ledger.class,
-            setup = Here.class,
+            setup = ActivationTracker.class,
             faults = FaultKind.PARTITION,
             network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
     class LongerForTwo {
@@ -120,14 +120,14 @@ class SymmetricPartitionIT {
         Audit.requireValid(cluster, minority.get(0), history);
     }
 
-    /** The nodes on which ledgers live, asked through one that answers for each of them. */
+    /** Returns the owner of each ledger, after waiting until the ledger replies to the node {@code through}. */
     private static List<ClusterNode> owners(Cluster cluster, ClusterNode through) {
         List<ClusterNode> owners = new ArrayList<>();
         for (String ledger : Load.ledgers()) {
             cluster.await(
                     ledger + " answers " + through,
                     Cluster.PATIENCE,
-                    () -> through.call(member -> Asking.total(member, ledger)) >= 0);
+                    () -> through.call(member -> LedgerRequests.total(member, ledger)) >= 0);
             owners.add(cluster.ownerOf(Ledger.class, ledger));
         }
         return owners;
@@ -135,7 +135,7 @@ class SymmetricPartitionIT {
 
     private static void requireServesNothing(ClusterNode node) {
         List<String> ledgers = new ArrayList<>(Load.ledgers());
-        assertThat(node.<List<String>>call(member -> Asking.answering(member, ledgers)))
+        assertThat(node.<List<String>>call(member -> LedgerRequests.answering(member, ledgers)))
                 .as("ledgers that answer at %s after its removal", node)
                 .isEmpty();
     }

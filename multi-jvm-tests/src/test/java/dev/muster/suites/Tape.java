@@ -6,11 +6,14 @@ import java.io.Serializable;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Remembers, over all its lives, what of each sender it heard last, and whether anything was missing, late or double before. */
+/**
+ * Stores the last message number of each sender, and counts gaps and duplicate or reordered messages across
+ * activations.
+ */
 public final class Tape extends EventSourcedEntity<Tape, Tape.Heard, Tape.Told> {
     public sealed interface Command<R> extends Request<Tape, R> permits Tell, Read {}
 
-    /** The message {@code number} of a sender; the first is 1. */
+    /** A message with its sender's sequence number, which starts at 1. */
     public record Tell(String sender, long number) implements Command<Void> {}
 
     public record Read() implements Command<Heard> {}
@@ -18,11 +21,11 @@ public final class Tape extends EventSourcedEntity<Tape, Tape.Heard, Tape.Told> 
     public record Told(String sender, long number) {}
 
     /**
-     * What was heard.
+     * A summary of the received messages.
      *
-     * @param last the last number of each sender
-     * @param gaps how often some were missing
-     * @param repeats how often one came that had come, or that a later one had come before
+     * @param last the highest number from each sender
+     * @param gaps how often numbers were skipped
+     * @param repeats how often a message was a duplicate or arrived after a later one
      */
     public record Heard(Map<String, Long> last, long gaps, long repeats) implements Serializable {
         Heard after(Told told) {

@@ -2,7 +2,7 @@ package dev.muster.suites;
 
 import dev.muster.sharding.Workflow;
 
-/** Takes money out of one account and puts it into another. */
+/** A saga that withdraws money from one account and deposits it in another. */
 final class Transfer extends Workflow<Transfer, Transfer.Plan> {
     record Plan(int id, String from, String to, long cents) {}
 

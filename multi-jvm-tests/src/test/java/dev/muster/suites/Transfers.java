@@ -15,7 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** In a node: clients that move money from purse to purse, each request under a key of its own, and keep books of it. */
+/**
+ * Clients in a node's JVM that move money between purses and track the expected balances. Each request has its own
+ * idempotency key.
+ */
 final class Transfers {
     private static final int PURSES = 20;
     private static final int CLIENTS = 8;
@@ -28,7 +31,7 @@ final class Transfers {
 
     private Transfers() {}
 
-    /** Fills the purses, and begins. */
+    /** Funds the purses and starts the clients. */
     static void begin(Node node) {
         for (int purse = 0; purse < PURSES; purse++) {
             move(node, purse, "first", new Purse.Deposit(FIRST), FIRST);
@@ -39,19 +42,19 @@ final class Transfers {
         }
     }
 
-    /** How many are done. */
+    /** Returns the number of completed transfers, or rethrows a client's failure. */
     static int done() {
         RUNNING.stream().filter(CompletableFuture::isDone).forEach(CompletableFuture::join);
         return DONE.get();
     }
 
-    /** Ends them. */
+    /** Stops the clients and waits for them. */
     static void end() {
         isOver = true;
         RUNNING.forEach(CompletableFuture::join);
     }
 
-    /** How much each purse has more than the books say. */
+    /** Returns each purse's actual balance minus its expected balance. */
     static List<Long> differences(Node node) {
         List<Long> differences = new ArrayList<>();
         for (int purse = 0; purse < PURSES; purse++) {
@@ -78,7 +81,7 @@ final class Transfers {
         }
     }
 
-    /** Asks until it is known what came of it; false if there was too little. */
+    /** Retries until the outcome is known. Returns false if the balance was too low. */
     private static boolean move(Node node, int purse, String key, Request<Purse, Long> request, long change) {
         Boolean isDone = null;
         while (isDone == null) {
@@ -96,7 +99,7 @@ final class Transfers {
         }
     }
 
-    /** Whether the request has run or was refused; null if that is not known. */
+    /** Returns true if the request ran, false if it was rejected, and null if the outcome is unknown. */
     private static @Nullable Boolean tried(EntityRef<Purse> purse, String key, Request<Purse, Long> request) {
         try {
             purse.once(key).await(request);

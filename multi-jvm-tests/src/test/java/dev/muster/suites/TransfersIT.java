@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Money moves once, whoever dies in between. */
+/** Tests that money moves exactly once while nodes are killed. */
 @ClusterTest(nodes = 3, entities = Purse.class)
 class TransfersIT {
     @Test

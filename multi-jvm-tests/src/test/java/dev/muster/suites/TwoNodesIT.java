@@ -11,11 +11,11 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Two nodes that share a store: either goes on without the other, and the other rejoins. */
+/** Tests that either of two nodes that share a store keeps serving without the other, which later rejoins. */
 @ClusterTest(
         nodes = 2,
         entities = Ledger.class,
-        setup = Here.class,
+        setup = ActivationTracker.class,
         faults = FaultKind.PARTITION,
         network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
 class TwoNodesIT {

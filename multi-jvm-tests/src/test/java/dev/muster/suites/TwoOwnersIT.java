@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What must never happen, made to happen: two nodes that both own an entity. The journal is the last who can tell them apart. */
+/** Forces two nodes to own the same entity, to test the journal fence as the last line of defense. */
 @Tag("chaos")
 @ClusterTest(nodes = 2, entities = Ledger.class)
 class TwoOwnersIT {
@@ -28,32 +28,35 @@ class TwoOwnersIT {
         requireOneOwnerAtATime(cluster);
     }
 
-    /** Both nodes give the entity their commands; each event must be of one of them, and both must know which. */
+    /**
+     * Sends commands from both owners, and asserts that the stored events match the outcomes that each owner reported.
+     */
     static void requireOneOwnerAtATime(Cluster cluster) {
-        cluster.nodes().forEach(node -> node.run(Rival::start));
+        cluster.nodes().forEach(node -> node.run(CompetingOwner::start));
 
-        CompletableFuture<Rival.Score> running = scoreOf(cluster.node("n1"));
-        Rival.Score second = scoreOf(cluster.node("n2")).join();
-        Rival.Score first = running.join();
+        CompletableFuture<CompetingOwner.Score> running = scoreOf(cluster.node("n1"));
+        CompetingOwner.Score second = scoreOf(cluster.node("n2")).join();
+        CompetingOwner.Score first = running.join();
 
-        List<Ledger.Line> lines = cluster.node("n1").call(node -> Asking.lines(node, ID));
+        List<Ledger.Line> lines = cluster.node("n1").call(node -> LedgerRequests.lines(node, ID));
         cluster.note("n1 " + sizes(first) + ", n2 " + sizes(second));
         requireStored("n1", first, lines);
         requireStored("n2", second, lines);
         int stored = lines.size();
-        List<Long> numbers = cluster.node("n1").call(node -> Rival.sequenceNumbers(stored));
+        List<Long> numbers = cluster.node("n1").call(node -> CompetingOwner.sequenceNumbers(stored));
         assertThat(numbers)
                 .containsExactlyElementsOf(
                         LongStream.rangeClosed(1, stored).boxed().toList());
-        cluster.nodes().forEach(node -> node.run(Rival::stop));
+        cluster.nodes().forEach(node -> node.run(CompetingOwner::stop));
     }
 
-    private static CompletableFuture<Rival.Score> scoreOf(ClusterNode node) {
+    private static CompletableFuture<CompetingOwner.Score> scoreOf(ClusterNode node) {
         String name = node.name();
-        return CompletableFuture.supplyAsync(() -> node.call(member -> Rival.command(ID, name, COMMANDS), LONGEST));
+        return CompletableFuture.supplyAsync(
+                () -> node.call(member -> CompetingOwner.command(ID, name, COMMANDS), LONGEST));
     }
 
-    private static void requireStored(String sender, Rival.Score score, List<Ledger.Line> lines) {
+    private static void requireStored(String sender, CompetingOwner.Score score, List<Ledger.Line> lines) {
         List<Long> stored = new ArrayList<>();
         lines.stream().filter(line -> line.sender().equals(sender)).forEach(line -> stored.add(line.sequence()));
         Set<Long> refused = new HashSet<>(score.fenced());
@@ -67,7 +70,7 @@ class TwoOwnersIT {
         assertThat(refused).as("the commands that %s lost to the other", sender).isNotEmpty();
     }
 
-    private static String sizes(Rival.Score score) {
+    private static String sizes(CompetingOwner.Score score) {
         return "stored " + score.stored().size() + ", fenced " + score.fenced().size() + ", otherwise refused "
                 + score.others().size();
     }

@@ -34,7 +34,7 @@ class UpgradeInFlightIT {
             nodes = 2,
             setup = WorkInFlight.Setup.class,
             release = FormerMuster.LATEST,
-            jvmFlags = {VIEWS + "rolled", Downing.LATE, Downing.PATIENT})
+            jvmFlags = {VIEWS + "rolled", DowningFlags.LATE, DowningFlags.PATIENT})
     void work_in_flight_finishes_once_after_a_rolling_upgrade(Cluster cluster) {
         requireFinishedAfterRollingUpgrade(cluster);
     }
@@ -92,7 +92,7 @@ class UpgradeInFlightIT {
             nodes = 2,
             setup = WorkInFlight.Setup.class,
             release = FormerMuster.LATEST,
-            jvmFlags = {VIEWS + "rolled_back", Downing.LATE, Downing.PATIENT})
+            jvmFlags = {VIEWS + "rolled_back", DowningFlags.LATE, DowningFlags.PATIENT})
     void work_in_flight_finishes_once_after_a_half_done_upgrade_is_rolled_back(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode n1 = cluster.node("n1");
@@ -117,6 +117,7 @@ class UpgradeInFlightIT {
 
     /** Takes the lock and never releases it, so it becomes free only when the node is gone. */
     private static long acquireLock(ClusterNode holder) {
-        return holder.call(node -> node.locks().acquire(LOCK, Asking.PATIENTLY).token(), Cluster.PATIENCE);
+        return holder.call(
+                node -> node.locks().acquire(LOCK, LedgerRequests.PATIENTLY).token(), Cluster.PATIENCE);
     }
 }

@@ -28,18 +28,18 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Has consumers make two views of what is in {@link Purse}s: rows in an SQL database, and entities. The database is a file of SQLite, unless the test
- * {@linkplain #keepIn says otherwise}.
+ * Registers consumers that build two projections of {@link Purse} events: rows in an SQL database, and entities. The
+ * database is an SQLite file unless the test calls {@link #keepIn}.
  */
 final class Views implements NodeSetup {
-    /** Tells the tables of one test from those of others. */
+    /** The system property whose value keeps each test's tables separate. */
     static final String NAME = "muster.test.views";
 
     private static final Path FOLDER = Path.of("target", "views");
 
     Views() {}
 
-    /** The view of one purse: how often something was moved, and how much it was. */
+    /** The projection of one purse: the number of its events and their sum. */
     static final class Sum extends DurableEntity<Sum, Sum.Moves> {
         record Moves(long count, long cents) {}
 
@@ -57,14 +57,14 @@ final class Views implements NodeSetup {
         }
     }
 
-    /** Has the rows kept in a database that the test has started; the nodes find its URL in a file. */
+    /** Uses a database that the test has started. The nodes read its URL from a file. */
     static void keepIn(String url, String name) throws SQLException, IOException {
         Files.createDirectories(FOLDER);
         Files.writeString(FOLDER.resolve(name + ".url"), url);
         clear(name);
     }
 
-    /** Removes what an earlier run has left, and makes the tables. */
+    /** Removes the data of earlier runs and creates the tables. */
     static void clear(String... names) throws SQLException, IOException {
         Files.createDirectories(FOLDER);
         for (String name : names) {
@@ -81,7 +81,7 @@ final class Views implements NodeSetup {
 
     @Override
     public void prepare(String nodeName, Node.Builder node) {
-        new Here().prepare(nodeName, node);
+        new ActivationTracker().prepare(nodeName, node);
         String insert = "INSERT INTO moves_" + System.getProperty(NAME) + " VALUES (?, ?, ?)";
         node.entity(Sum.class, Sum::new)
                 .consumer(
@@ -124,8 +124,8 @@ final class Views implements NodeSetup {
     }
 
     /**
-     * In a node: what each view has that a replay from the start does not say, or the other way round; empty if they are equal. Nothing writes any more. The
-     * replay is whole if it leads to what is in the purses.
+     * Describes how the projections differ from a full replay, or returns an empty string if they match. Runs in a
+     * node's JVM, after all writes have ended. The replay counts as complete if it adds up to the purses' balances.
      */
     static String difference(Node node) {
         Map<String, List<String>> moves = new TreeMap<>();

@@ -3,7 +3,7 @@ package dev.muster.suites;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.NodeSetup;
 
-/** As {@link Views}, of events that are in Cassandra. */
+/** Combines {@link Views} with Cassandra as the event store. */
 final class ViewsOnCassandra implements NodeSetup {
     ViewsOnCassandra() {}
 

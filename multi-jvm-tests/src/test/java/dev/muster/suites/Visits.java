@@ -7,7 +7,7 @@ import dev.muster.sharding.Remember;
 import dev.muster.sharding.Request;
 import dev.muster.testkit.NodeSetup;
 
-/** Stores a state as a whole, and is there all the time. */
+/** A remembered durable-state entity that counts visits. */
 final class Visits extends DurableEntity<Visits, Visits.Seen> {
     record Visit(String visitor) implements Request<Visits, Integer> {}
 
@@ -22,19 +22,19 @@ final class Visits extends DurableEntity<Visits, Visits.Seen> {
 
     @Override
     protected void onActivate() {
-        Here.began(id());
+        ActivationTracker.began(id());
     }
 
     @Override
     protected void onPassivate() {
-        Here.ended(id());
+        ActivationTracker.ended(id());
     }
 
-    /** Hosts them beside what the test does. */
+    /** Hosts {@code Visits} as a remembered entity type, in addition to the test's entities. */
     static final class Remembered implements NodeSetup {
         @Override
         public void prepare(String name, Node.Builder node) {
-            new Here().prepare(name, node);
+            new ActivationTracker().prepare(name, node);
             node.entity(Visits.class, Visits::new, EntitySettings.defaults().withRemember(Remember.ENTITIES));
         }
     }

@@ -3,7 +3,7 @@ package dev.muster.suites;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 
-/** What a customer would like to get. The first release had no such thing. */
+/** A wish list. This entity type does not exist in the first release. */
 final class Wishes extends DurableEntity<Wishes, String> {
     record Add(String wish) implements Request<Wishes, String> {}
 

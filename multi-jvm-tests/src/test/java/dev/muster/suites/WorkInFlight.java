@@ -211,7 +211,7 @@ final class WorkInFlight {
         client.run(node -> IntStream.range(0, PURSES)
                 .mapToObj(purse -> node.entity(Purse.class, "order-" + purse)
                         .once("deposit " + cents)
-                        .ask(new Purse.Deposit(cents), Asking.PATIENTLY)
+                        .ask(new Purse.Deposit(cents), LedgerRequests.PATIENTLY)
                         .toCompletableFuture())
                 .toList()
                 .forEach(CompletableFuture::join));
@@ -260,14 +260,14 @@ final class WorkInFlight {
     }
 
     private static <E extends Entity<E>, R> R ask(Node node, Class<E> type, String id, Request<E, R> request) {
-        return Asking.untilDone(node.entity(type, id), request).join();
+        return LedgerRequests.untilDone(node.entity(type, id), request).join();
     }
 
     /** Uses the request's text as the idempotency key. */
     private static <E extends Entity<E>, R> R askOnce(Node node, Class<E> type, String id, Request<E, R> request) {
         return node.entity(type, id)
                 .once(request.toString())
-                .ask(request, Asking.PATIENTLY)
+                .ask(request, LedgerRequests.PATIENTLY)
                 .toCompletableFuture()
                 .join();
     }

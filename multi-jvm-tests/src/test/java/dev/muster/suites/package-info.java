@@ -1,4 +1,6 @@
-/** Clusters of real JVMs under real faults: what a user of Muster relies on, judged by histories of what was asked and answered. */
+/**
+ * Tests Muster's guarantees on clusters of real JVMs under real faults, by checking histories of requests and replies.
+ */
 @NullMarked
 package dev.muster.suites;
 

@@ -8,12 +8,12 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What keeps the start of a node cheap. */
+/** Tests that nodes load their classes from the class data sharing archive, which keeps startup fast. */
 @Tag("slow")
 class ArchivedStartIT {
     private static final String FROM_ARCHIVE = "source: shared objects file (top)";
 
-    /** An archive takes no events of the flight recorder and no class that refers to a library that is missing. */
+    /** An archive cannot contain flight recorder events or classes that refer to a missing library. */
     private static final int FEW = 60;
 
     @Test

@@ -3,7 +3,7 @@ package dev.muster.testkit;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 
-/** What a table has ordered. A cup costs 3; in the release before, {@code src/test/releases/1}, it cost 2. */
+/** The bill of one table. A cup costs 3, but 2 in the previous release, {@code src/test/releases/1}. */
 final class Bill extends EventSourcedEntity<Bill, Integer, Bill.Ordered> {
     static final int CUP = 3;
 
@@ -21,7 +21,7 @@ final class Bill extends EventSourcedEntity<Bill, Integer, Bill.Ordered> {
         on(Total.class, total -> reply(state() * CUP));
     }
 
-    /** New in this release. */
+    /** Does not exist in the previous release. */
     static String currency() {
         return "crowns";
     }

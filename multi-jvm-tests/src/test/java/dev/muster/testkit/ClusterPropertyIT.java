@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Random plans on real nodes: they are carried out, and those that fail get small. */
+/** Tests that fault plans run on real nodes and that failing plans are shrunk. */
 @Tag("slow")
 class ClusterPropertyIT {
     private static final List<FaultPlan> RUN = new ArrayList<>();

@@ -136,7 +136,7 @@ class ConditionWaiterTest {
         return new ConditionWaiter(events, new Given(stall, false, ""));
     }
 
-    /** What the cluster tells, with a node that has ended unless {@code loss} is empty. */
+    /** A stub cluster context. A non-empty {@code loss} simulates an unexpected node exit. */
     private record Given(Supplier<Duration> stall, boolean isDebugged, String loss)
             implements ConditionWaiter.WaitContext {
         @Override

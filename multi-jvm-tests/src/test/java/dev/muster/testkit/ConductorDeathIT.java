@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is left of a test whose JVM is killed in the middle of it, with every kind of thing under way that could be left. */
+/** Tests that no resources leak when the test JVM is killed while it holds every kind of resource. */
 class ConductorDeathIT {
     private static final Duration GONE_WITHIN = Duration.ofMinutes(1);
     private static final Duration BEGUN_WITHIN = Duration.ofMinutes(5);
@@ -33,7 +33,7 @@ class ConductorDeathIT {
     @TempDir
     Path folder;
 
-    /** What the test had made when it was killed. */
+    /** The resources that the test had created when it was killed. */
     private record Made(List<Long> nodes, String namespace, String data) implements Serializable {}
 
     @ClusterTest(
@@ -54,7 +54,7 @@ class ConductorDeathIT {
         }
     }
 
-    /** The JVM that is killed: it runs a test of its own. */
+    /** Runs a nested test in the JVM that gets killed. */
     private static final class Middle implements AutoCloseable {
         Middle() {
             Thread thread = new Thread(() -> System.out.println(LaunchedTests.of(Doomed.class, Map.of())));
@@ -64,7 +64,7 @@ class ConductorDeathIT {
 
         @Override
         public void close() {
-            // it is killed
+            // Nothing to close, because the JVM is killed.
         }
     }
 
@@ -136,7 +136,7 @@ class ConductorDeathIT {
         return left;
     }
 
-    /** Of nftables; none where there is no nft. */
+    /** Lists the nftables tables, or none if {@code nft} is not installed. */
     private static Stream<String> tables() throws IOException, InterruptedException {
         if (!Files.isExecutable(Path.of("/usr/sbin/nft"))) {
             return Stream.of();
@@ -147,7 +147,10 @@ class ConductorDeathIT {
         return tables.lines();
     }
 
-    /** Of the network; empty for a process that is gone. A TUN device goes with the namespace that it is in. */
+    /**
+     * Returns the network namespace of a process, or an empty string if it has exited. A TUN device is removed with its
+     * namespace.
+     */
     private static String namespaceOf(long pid) {
         try {
             return Files.readSymbolicLink(Path.of("/proc/" + pid + "/ns/net")).toString();

@@ -15,12 +15,12 @@ import org.junit.platform.engine.TestExecutionResult;
 
 @Tag("slow")
 class FailureReportIT {
-    /** These tests are to fail, not to be aborted, when the machine stalls. */
+    /** Raises the stall bound, so that the nested tests fail instead of being aborted when the host stalls. */
     private static final Map<String, String> THROUGH_STALLS = Map.of("cluster.stall-bound", "10m");
 
     private static final AtomicReference<ClusterNode> NODE = new AtomicReference<>();
 
-    /** Speaks before the node starts, so that the log has something to show. */
+    /** Prints a line before the node starts, so that its log is not empty. */
     static final class Speaking implements NodeSetup {
         @Override
         public void prepare(String name, Node.Builder node) {

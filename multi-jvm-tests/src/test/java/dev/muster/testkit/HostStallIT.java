@@ -13,7 +13,7 @@ import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.TestExecutionResult.Status;
 import org.opentest4j.TestAbortedException;
 
-/** What becomes of a test when something outside of it stops its nodes. */
+/** Tests how a test ends when something outside the kit stalls its nodes. */
 @Tag("chaos")
 class HostStallIT {
     private static final Duration STOPPED = Duration.ofSeconds(3);
@@ -24,7 +24,7 @@ class HostStallIT {
         void passes(Cluster cluster) throws Exception {
             cluster.awaitAllUp();
             stopAll(cluster);
-            // a call on each: its answer comes after what the node noticed of the stop
+            // Call each node, because its reply arrives after its stall report.
             cluster.nodes().forEach(ClusterNode::members);
         }
 
@@ -67,7 +67,7 @@ class HostStallIT {
         });
     }
 
-    /** As somebody outside would: the kit is not told. */
+    /** Stops the nodes with signals, bypassing the kit as an external cause would. */
     private static void stopAll(Cluster cluster) throws IOException, InterruptedException {
         List<String> pids =
                 cluster.nodes().stream().map(node -> Long.toString(node.pid())).toList();

@@ -13,13 +13,13 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * What became of the tests of a class that another test launched.
+ * The results of a test class that another test launched.
  *
- * @param results by display name
- * @param printed on standard error meanwhile
+ * @param results the results by display name
+ * @param printed the output on standard error during the run
  */
 record LaunchedTests(Map<String, TestExecutionResult> results, String printed) {
-    /** Runs the tests of that class, with these parameters of JUnit. */
+    /** Runs the tests of the class with the given JUnit configuration parameters. */
     static LaunchedTests of(Class<?> test, Map<String, String> parameters) {
         Map<String, TestExecutionResult> results = new TreeMap<>();
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
@@ -46,7 +46,7 @@ record LaunchedTests(Map<String, TestExecutionResult> results, String printed) {
         return new LaunchedTests(results, printed.toString(StandardCharsets.UTF_8));
     }
 
-    /** What the only test threw. */
+    /** Returns the failure of the class's only test. */
     Throwable failure() {
         if (results.size() != 1) {
             throw new AssertionError("one test was expected, were " + results);

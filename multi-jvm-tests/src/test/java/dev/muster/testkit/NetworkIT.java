@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Faults on the network between real nodes, through what a user of the kit calls. */
+/** Tests network faults between real nodes through the kit's public API. */
 class NetworkIT {
     @Tag("chaos")
     @ClusterTest(nodes = 3, faults = FaultKind.PARTITION)

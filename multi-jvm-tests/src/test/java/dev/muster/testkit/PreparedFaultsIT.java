@@ -12,7 +12,7 @@ import java.time.Instant;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Faults of nodes that must be prepared before they start, and events that code in a node pushes. */
+/** Tests faults that must be declared before a node starts, and events pushed by code in a node. */
 @Tag("slow")
 class PreparedFaultsIT {
     @Test

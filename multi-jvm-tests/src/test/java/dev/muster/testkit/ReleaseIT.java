@@ -15,10 +15,10 @@ import org.junit.jupiter.api.Test;
 @ClusterTest(nodes = 2, entities = Bill.class, setup = ReleaseIT.FewShards.class, release = "src/test/releases/1")
 class ReleaseIT {
     private static final int TABLES = 32;
-    /** A busy machine may take its time. */
+    /** Long enough for a busy machine. */
     private static final Duration PATIENTLY = Duration.ofSeconds(60);
 
-    /** So that all are in use, and a node that comes gets some of them. */
+    /** Uses few shards, so that all are allocated and a joining node gets some. */
     static final class FewShards implements NodeSetup {
         @Override
         public void prepare(String name, Node.Builder node) {
@@ -53,7 +53,7 @@ class ReleaseIT {
         return asked.call(node -> answers(node, new Bill.Total()));
     }
 
-    /** In a node: what the tables answer. */
+    /** Sends the command to every table and returns the distinct replies. Runs in a node's JVM. */
     private static Set<Integer> answers(Node node, Bill.Command<Integer> command) {
         return IntStream.range(0, TABLES)
                 .mapToObj(i -> node.entity(Bill.class, "table-" + i).ask(command, PATIENTLY))

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class TestTimelineTest {
     private static final long MILLI = 1_000_000;
-    /** Near the end of the clock's range, where comparing instants by size goes wrong. */
+    /** Close to {@code nanoTime} overflow, where comparing instants directly gives the wrong order. */
     private static final long BEGIN =
             Duration.ofNanos(Long.MAX_VALUE - 5 * MILLI).toNanos();
 

@@ -1,4 +1,4 @@
-/** Scenarios over real processes, and tests of the kit that runs them. */
+/** Multi-process scenarios, and tests of the kit that runs them. */
 @NullMarked
 package dev.muster.testkit;
 

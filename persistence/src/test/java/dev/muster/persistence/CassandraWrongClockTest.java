@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Deletions and writes when write times come from wrong clocks. Plain CQL stands in for other nodes, also of earlier releases. */
+/**
+ * Tests deletions and writes whose timestamps come from skewed clocks. Plain CQL simulates other nodes, including those
+ * of earlier releases.
+ */
 @Tag("slow")
 class CassandraWrongClockTest {
     private static final long END_OF_LIFE = 1 << 20;

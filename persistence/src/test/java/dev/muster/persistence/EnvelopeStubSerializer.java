@@ -5,7 +5,7 @@ import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /** Stands in for the sharding module's serializer, which writes both events and bookkeeping. */
 public final class EnvelopeStubSerializer extends SerializerWithStringManifest {
-    /** What an entity writes to its journal. */
+    /** The kinds of entries that an entity writes to its journal. */
     public enum Entry {
         EVENT,
         BOOKKEEPING

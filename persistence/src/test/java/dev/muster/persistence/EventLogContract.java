@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** What the log of every journal of ours must do: the promises of {@link EventLog}. */
+/** Tests the guarantees of {@link EventLog} that every Muster journal must provide. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class EventLogContract {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -41,7 +41,7 @@ public abstract class EventLogContract {
     private ActorSystem there;
     private String type;
 
-    /** The configuration that chooses the journal under test; two systems with it share their events. */
+    /** Returns the configuration that selects the journal under test. Systems that use it share one store. */
     protected abstract Config journal();
 
     @BeforeAll
@@ -396,7 +396,7 @@ public abstract class EventLogContract {
                 .toList();
     }
 
-    /** An entity that writes {@code id-1}, {@code id-2} and so on, as a persistent actor would. */
+    /** Simulates a persistent actor that writes the events {@code id-1}, {@code id-2} and so on. */
     private static final class Writer {
         private final String entityId;
         private JournalClient journal;
@@ -411,7 +411,7 @@ public abstract class EventLogContract {
             return journal.persistenceId();
         }
 
-        /** Writes so many events, all or none. */
+        /** Writes {@code count} events atomically. */
         void write(int count) {
             journal.write(
                     last + 1,
@@ -426,7 +426,7 @@ public abstract class EventLogContract {
             last += entries.length;
         }
 
-        /** Goes on at another node, which recovers it from a snapshot of its last event. */
+        /** Moves the entity to another node, which recovers it from a snapshot of its last event. */
         void moveTo(ActorSystem system) {
             journal = JournalClient.recovered(system, id(), last);
         }
@@ -435,7 +435,7 @@ public abstract class EventLogContract {
             journal.deleteTo(sequenceNr);
         }
 
-        /** Deletes all events, and counts on from a later number. */
+        /** Erases all events and continues numbering after {@code sequenceNr}. */
         void endAt(long sequenceNr) {
             journal.deleteTo(sequenceNr);
             last = sequenceNr;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What every journal of ours does when two actor systems write one id, as two nodes may. */
+/** Tests the fencing that every Muster journal must provide when two nodes write the same persistence id. */
 public abstract class FenceContract {
     private ActorSystem first;
     private ActorSystem second;
@@ -26,7 +26,7 @@ public abstract class FenceContract {
     private TestKit there;
     private String id;
 
-    /** The configuration that chooses the journal under test; two systems with it share their events. */
+    /** Returns the configuration that selects the journal under test. Systems that use it share one store. */
     protected abstract Config journal();
 
     @BeforeEach

@@ -26,7 +26,7 @@ import org.apache.pekko.persistence.SnapshotProtocol.SaveSnapshot;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Says to a journal what the persistent actor of one id would, one thing after the other. */
+/** A blocking client that sends a journal the messages that the persistent actor of one id would send. */
 final class JournalClient {
     private final String writer = UUID.randomUUID().toString();
     private final ActorRef journal;
@@ -39,17 +39,17 @@ final class JournalClient {
         this.persistenceId = persistenceId;
     }
 
-    /** One that has not recovered its id. */
+    /** Returns a client that has not recovered its id, and so holds no journal fence. */
     static JournalClient unrecovered(ActorSystem system, String persistenceId) {
         return new JournalClient(system, persistenceId);
     }
 
-    /** One whose id has no events yet; it has taken the fence. */
+    /** Recovers an id that has no events yet, which acquires the journal fence. */
     static JournalClient recovered(ActorSystem system, String persistenceId) {
         return recovered(system, persistenceId, 0);
     }
 
-    /** One that has a snapshot of the last event of its id; it has taken the fence. */
+    /** Recovers an id as if from a snapshot of its last event, which acquires the journal fence. */
     static JournalClient recovered(ActorSystem system, String persistenceId, long lastSequenceNr) {
         JournalClient client = new JournalClient(system, persistenceId);
         client.journal.tell(
@@ -64,14 +64,14 @@ final class JournalClient {
         return persistenceId;
     }
 
-    /** Writes payloads, all or none; the first gets that sequence number. */
+    /** Writes the payloads atomically, numbered from {@code firstSequenceNr}. */
     void write(long firstSequenceNr, List<?> payloads) {
         tellWrite(firstSequenceNr, payloads);
         answers.expectMsgEquals(JournalProtocol.WriteMessagesSuccessful$.MODULE$);
         payloads.forEach(payload -> answers.expectMsgClass(WriteMessageSuccess.class));
     }
 
-    /** Tries to write, and gives the reason why that was refused. */
+    /** Attempts a write that must fail, and returns the cause. */
     Throwable refusal(long sequenceNr) {
         tellWrite(sequenceNr, List.of("refused"));
         return answers.expectMsgClass(WriteMessagesFailed.class).cause();
@@ -97,7 +97,10 @@ final class JournalClient {
                 ActorRef.noSender());
     }
 
-    /** Recovers from a number on, as an actor does whose snapshot is of the event before, and gives the reason why that failed. */
+    /**
+     * Attempts a recovery that must fail, as if from a snapshot just before {@code fromSequenceNr}, and returns the
+     * cause.
+     */
     Throwable recoveryFailure(long fromSequenceNr) {
         journal.tell(
                 new ReplayMessages(fromSequenceNr, Long.MAX_VALUE, Long.MAX_VALUE, persistenceId, answers.getRef()),
@@ -105,7 +108,7 @@ final class JournalClient {
         return answers.expectMsgClass(ReplayMessagesFailure.class).cause();
     }
 
-    /** Saves a snapshot of the state after an event. */
+    /** Saves a snapshot at the given sequence number. */
     void saveSnapshot(ActorSystem system, long sequenceNr) {
         Persistence.get(system)
                 .snapshotStoreFor("", ConfigFactory.empty())
@@ -118,7 +121,7 @@ final class JournalClient {
         answers.expectMsgEquals(new DeleteMessagesSuccess(sequenceNr));
     }
 
-    /** Tries to delete, and gives the reason why that was refused. */
+    /** Attempts a deletion that must fail, and returns the cause. */
     Throwable deletionRefusal(long toSequenceNr) {
         tellDelete(toSequenceNr);
         return answers.expectMsgClass(DeleteMessagesFailure.class).cause();

@@ -34,11 +34,11 @@ import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * What every journal of ours must do: each case of JournalSpec, Pekko's technology compatibility kit (TCK) for journals,
- * said anew without ScalaTest.
+ * Tests that every Muster journal must pass. They reimplement each case of JournalSpec from Pekko's technology
+ * compatibility kit (TCK) without ScalaTest.
  *
  * <pre>
- * JournalSpec, required                                               here
+ * JournalSpec, required                                               test method
  *  1 replay all messages                                              replays_all_events
  *  2 using a lower sequence number bound                              replays_from_a_lower_bound
  *  3 using an upper sequence number bound                             replays_to_an_upper_bound
@@ -49,19 +49,19 @@ import scala.jdk.javaapi.CollectionConverters;
  *  8 a single message if count limit equals 1                         replays_one_event_if_the_limit_is_one
  *  9 not if count limit equals 0                                      replays_nothing_if_the_limit_is_zero
  * 10 not if lower bound is greater than upper bound                   replays_nothing_if_the_lower_bound_is_above_the_upper
- * 11 not if the persistent actor has not yet written                  replays_nothing_of_an_id_that_never_wrote
+ * 11 not if the persistent actor has not yet written                  replays_nothing_for_an_id_without_events
  * 12 not permanently deleted messages (range deletion)                does_not_replay_deleted_events
  * 13 not reset highestSequenceNr after message deletion               keeps_the_highest_sequence_number_after_a_deletion
  * 14 not reset highestSequenceNr after journal cleanup                keeps_the_highest_sequence_number_after_deleting_all
- * 15 all surviving, lower bound equals the last deleted               replays_the_survivors_from_the_last_deleted
+ * 15 all surviving, lower bound equals the last deleted               replays_the_remaining_events_when_starting_at_the_last_deleted_one
  * 16 recovery success only, upper bound within a deleted prefix       replays_nothing_within_a_deleted_prefix
  * 17 recovery success only, upper bound equals the last deleted       replays_nothing_up_to_the_last_deleted
- * 18 from the first surviving, lower bound equals it                  replays_from_the_first_survivor
+ * 18 from the first surviving, lower bound equals it                  replays_from_the_first_remaining_event
  * optional
- *  RejectNonSerializableObjects                                       rejects_an_unserializable_event_alone
+ *  RejectNonSerializableObjects                                       rejects_only_the_unserializable_write
  *  Serialization                                                      stores_events_through_their_serializer
  *  Metadata                                                           stores_the_metadata_of_an_event
- *  ReplayWindowSpanningDeletedPrefix                                  replays_survivors_of_a_window_over_a_deleted_prefix
+ *  ReplayWindowSpanningDeletedPrefix                                  replays_the_remaining_events_of_a_range_that_overlaps_a_deleted_prefix
  * </pre>
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -75,7 +75,7 @@ public abstract class JournalContract {
     private TestKit receiver;
     private String id;
 
-    /** The configuration that chooses the journal under test as default plugin. */
+    /** Returns the configuration that makes the journal under test the default plugin. */
     protected abstract Config journal();
 
     @BeforeAll
@@ -307,7 +307,7 @@ public abstract class JournalContract {
         return events.stream().map(PersistentRepr::sequenceNr).toList();
     }
 
-    /** Replays, and expects the highest sequence number at the end. */
+    /** Replays events and asserts that recovery ends with {@code highest} as the highest sequence number. */
     private List<PersistentRepr> replay(long from, long to, long most, long highest) {
         journal.tell(new ReplayMessages(from, to, most, id, receiver.getRef()), ActorRef.noSender());
         List<PersistentRepr> events = new ArrayList<>();

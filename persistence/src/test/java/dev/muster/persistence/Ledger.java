@@ -8,15 +8,15 @@ import org.apache.pekko.persistence.AbstractPersistentActor;
 import org.apache.pekko.persistence.RecoveryCompleted;
 import scala.Option;
 
-/** A persistent actor that stores each text it gets, and says so; it tells a probe when it has recovered or failed. */
+/** A persistent actor that stores each string it receives, and reports recoveries, writes and failures to a probe. */
 public final class Ledger extends AbstractPersistentActor {
-    /** Recovery has ended with these entries. */
+    /** Recovery completed with these entries. */
     public record Recovered(List<String> entries) {}
 
     /** An entry was stored. */
     public record Stored(String entry) {}
 
-    /** An entry was not stored; the actor stops. */
+    /** A write or the recovery failed, and the actor stops. */
     public record Failed(Throwable cause) {}
 
     private final String id;
@@ -28,7 +28,6 @@ public final class Ledger extends AbstractPersistentActor {
         this.probe = probe;
     }
 
-    /** One for an id, which tells {@code probe}. */
     public static Props props(String id, ActorRef probe) {
         return Props.create(Ledger.class, () -> new Ledger(id, probe));
     }

@@ -23,12 +23,12 @@ import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What every store does when it has lost acknowledged writes under a running node. */
+/** Tests how every store must react when it loses acknowledged writes while a node is running. */
 abstract class LostWritesContract {
     final String id = "Account|" + UUID.randomUUID();
     private final List<ActorSystem> systems = new ArrayList<>();
 
-    /** The configuration that chooses the store under test. */
+    /** Returns the configuration that selects the store under test. */
     abstract Config store();
 
     /** Makes the store look as if no event above this number had been written. */
@@ -167,7 +167,7 @@ abstract class LostWritesContract {
         return states;
     }
 
-    @SuppressWarnings("unchecked") // Pekko has no type for the class of a generic store
+    @SuppressWarnings("unchecked") // A class literal cannot carry the store's type argument.
     static DurableStateUpdateStore<Object> states(ActorSystem node) {
         return DurableStateStoreRegistry.get(node).getDurableStateStoreFor(DurableStateUpdateStore.class, "");
     }

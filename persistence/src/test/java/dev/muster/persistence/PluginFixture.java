@@ -6,7 +6,7 @@ import java.time.Duration;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.testkit.javadsl.TestKit;
 
-/** Configuration that every plugin contract needs. */
+/** Starts actor systems with the configuration that all plugin contract tests need. */
 final class PluginFixture {
     private static final Config SERIALIZATION = ConfigFactory.parseString("""
             pekko.actor.serializers.probe = "%s"

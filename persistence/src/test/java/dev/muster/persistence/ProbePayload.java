@@ -2,5 +2,5 @@ package dev.muster.persistence;
 
 import org.apache.pekko.actor.ActorRef;
 
-/** A value that only a serializer with access to the actor system can write: it holds an actor's reference. */
+/** A payload that holds an actor reference, so its serializer needs access to the actor system. */
 public record ProbePayload(ActorRef probe) {}

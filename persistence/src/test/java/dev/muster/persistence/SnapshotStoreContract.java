@@ -31,13 +31,13 @@ import org.junit.jupiter.api.TestInstance;
 import scala.jdk.javaapi.OptionConverters;
 
 /**
- * What every snapshot store of ours must do: each case of SnapshotStoreSpec, Pekko's technology compatibility kit (TCK),
- * said anew without ScalaTest.
+ * Tests that every Muster snapshot store must pass. They reimplement each case of SnapshotStoreSpec from Pekko's
+ * technology compatibility kit (TCK) without ScalaTest.
  *
  * <pre>
- * SnapshotStoreSpec, required                                         here
- *  1 not load given an invalid persistenceId                          loads_nothing_of_an_unknown_id
- *  2 not load given non-matching timestamp criteria                   loads_nothing_older_than_all
+ * SnapshotStoreSpec, required                                         test method
+ *  1 not load given an invalid persistenceId                          loads_nothing_for_an_unknown_id
+ *  2 not load given non-matching timestamp criteria                   loads_nothing_if_the_time_bound_precedes_all_snapshots
  *  3 not load given non-matching sequence number criteria             loads_nothing_below_all_sequence_numbers
  *  4 load the most recent snapshot                                    loads_the_latest
  *  5 most recent matching an upper sequence number bound              loads_the_latest_up_to_a_sequence_number
@@ -46,7 +46,7 @@ import scala.jdk.javaapi.OptionConverters;
  *  8 delete all matching sequence number and timestamp bounds         deletes_all_up_to_a_sequence_number_and_a_time
  *  9 not delete with non-matching upper timestamp bounds              deletes_nothing_newer_than_the_time_bound
  * 10 save and overwrite with same sequence number                     overwrites_one_with_the_same_sequence_number
- * 11 save bigger size snapshot                                        saves_a_large_one
+ * 11 save bigger size snapshot                                        saves_a_large_snapshot
  * optional
  *  Serialization                                                      stores_snapshots_through_their_serializer
  *  Metadata                                                           stores_the_metadata_of_a_snapshot
@@ -63,7 +63,7 @@ public abstract class SnapshotStoreContract {
     private String id;
     private List<SnapshotMetadata> saved;
 
-    /** The configuration that chooses the snapshot store under test as default plugin. */
+    /** Returns the configuration that makes the snapshot store under test the default plugin. */
     protected abstract Config snapshotStore();
 
     @BeforeAll

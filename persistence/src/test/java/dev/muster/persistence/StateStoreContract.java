@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * What every durable state store of ours must do. Pekko has no compatibility kit for them; these are the promises of its
- * {@code DurableStateUpdateStore}, and ours: the fence, and revisions without gaps.
+ * Tests that every Muster durable state store must pass. Pekko has no compatibility kit for these stores, so the tests
+ * cover the contract of {@code DurableStateUpdateStore} and Muster's own guarantees: fencing and gapless revisions.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class StateStoreContract {
@@ -37,7 +37,7 @@ public abstract class StateStoreContract {
     private DurableStateUpdateStore<Object> other;
     private String id;
 
-    /** The configuration that chooses the store under test; two systems with it share their states. */
+    /** Returns the configuration that selects the store under test. Systems that use it share their states. */
     protected abstract Config stateStore();
 
     @BeforeAll
@@ -128,7 +128,7 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // still part of Pekko's interface
+    @SuppressWarnings("deprecation") // The method is still part of Pekko's interface.
     void a_deletion_without_a_revision_deletes_the_current_state() {
         write(store, 1, "one");
         write(store, 2, "two");
@@ -259,7 +259,7 @@ public abstract class StateStoreContract {
                 .isEqualTo("one");
     }
 
-    @SuppressWarnings("unchecked") // Pekko has no type for the class of a generic store
+    @SuppressWarnings("unchecked") // A class literal cannot carry the store's type argument.
     private static DurableStateUpdateStore<Object> storeOf(ActorSystem system) {
         return DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the record of a cluster's name promises, on every store: two nodes, each with its own actor system. */
+/** Tests the guarantees of the cluster record that every store must provide, using two actor systems as two nodes. */
 public abstract class WitnessContract {
     private static final NodeId A = new NodeId("127.0.0.1", 1, Long.MIN_VALUE);
     private static final NodeId B = new NodeId("::1", 2, 7);
@@ -26,10 +26,10 @@ public abstract class WitnessContract {
     private ActorSystem firstSystem;
     private ActorSystem secondSystem;
 
-    /** Configuration that chooses the plugins. */
+    /** Returns the configuration that selects the plugins under test. */
     protected abstract Config plugins();
 
-    /** That of a node. */
+    /** Returns the witness that a node with this actor system would use. */
     protected abstract Witness witness(ActorSystem system, String clusterName);
 
     @BeforeEach

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A proxy before a node fails for reasons of its own. That is silence, for which these nodes have much patience, and never proof of an end. */
+/**
+ * A proxy in front of a node can fail while the node is healthy. Such a failure must count as unreachability, which
+ * these nodes tolerate for a long time, and never as proof that the node's process has exited.
+ */
 @Tag("slow")
 class BehindProxiesTest {
     private static final Duration LONG = Duration.ofMinutes(1);
@@ -29,7 +32,10 @@ class BehindProxiesTest {
     private final List<Node> nodes = new ArrayList<>();
     private final List<Relay> proxies = new ArrayList<>();
 
-    /** Three nodes, of which the last ones have a proxy each; those and the others are told whether their connections are direct. */
+    /**
+     * Starts three nodes, of which the last {@code withProxy} are each behind a proxy. The two string arguments are the
+     * {@code direct-connections} setting of the nodes with and without a proxy.
+     */
     private void start(Path data, int withProxy, String directWith, String directWithout) throws IOException {
         PATIENCE.forEach(setting -> System.setProperty(setting, "300s"));
         for (int left = 3; left > 0; left--) {
@@ -58,7 +64,10 @@ class BehindProxiesTest {
         resources.close();
     }
 
-    /** In the last row the node knows nothing of its proxy, as in a service mesh, so only the setting of the others protects it. */
+    /**
+     * In the last row the node is configured as if it had no proxy, as in a service mesh, so only the setting of the
+     * other nodes protects it.
+     */
     @ParameterizedTest(name = "{0} of three behind a proxy with direct-connections = {1}, the others with {2}")
     @CsvSource({"3, auto, auto", "1, auto, auto", "1, on, off"})
     void no_member_is_removed_when_a_proxy_hangs_or_refuses_connections_and_restarts(

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A release whose entity has one more component in its state, on the SQLite file of the one before. */
-@SuppressWarnings("SameNameButDifferent") // as in releases of one entity
+/** Starts a release that adds a component to an entity's state on the SQLite journal of the previous release. */
+@SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
 class ChangedStateTest {
     private static final EntitySettings PATIENT =
             EntitySettings.defaults().withAskTimeout(Duration.ofMinutes(1)).withSnapshotEvery(10);
@@ -100,7 +100,7 @@ class ChangedStateTest {
         }
     }
 
-    /** Counts the deposits from now on. */
+    /** Upcasts the old state, so it counts only the deposits after the snapshot. */
     @Wire("Purse")
     static final class CuredPurse extends EventSourcedEntity<CuredPurse, CuredPurse.Content, Added> {
         record Get() implements Request<CuredPurse, Content> {}

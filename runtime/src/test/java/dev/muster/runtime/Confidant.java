@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** Keeps secrets until it is told to forget them, for tests. */
+/** A test entity that stores strings as events and erases itself on {@link Forget}. */
 public final class Confidant extends EventSourcedEntity<Confidant, Confidant.Secrets, Confidant.Told> {
     static final Set<String> ACTIVATED = ConcurrentHashMap.newKeySet();
 

@@ -28,7 +28,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replicated data in the journal of real nodes. */
+/** Tests how real nodes store replicated data in the journal. */
 class DurableKeysTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

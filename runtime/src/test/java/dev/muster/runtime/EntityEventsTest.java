@@ -118,7 +118,7 @@ class EntityEventsTest {
                 .get(1, TimeUnit.MINUTES);
     }
 
-    /** Counted whole euros. */
+    /** The earlier release of {@link Till}, which stores whole euros instead of cents. */
     @Wire("Till")
     static final class FirstTill extends EventSourcedEntity<FirstTill, Integer, FirstTill.EurosTaken> {
         record TakeEuros(int euros) implements Request<FirstTill, Integer> {}

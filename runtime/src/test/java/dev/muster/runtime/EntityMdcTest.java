@@ -43,7 +43,7 @@ class EntityMdcTest {
             new ContextInitializer(logback).autoConfig();
             listen();
             say(node, "second", "two");
-            logback.stop(); // as Spring Boot does for each application that it starts
+            logback.stop(); // Spring Boot does this for each application that it starts.
             logback.reset();
             new ContextInitializer(logback).autoConfig();
             logback.start();

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a store has of an entity that was erased. */
+/** Tests what remains in the store after an entity is erased. */
 class ErasedEntityTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String SNAPSHOTS = "SELECT count(*) FROM snapshot WHERE persistence_id = 'Confidant|ann'";
@@ -120,7 +120,7 @@ class ErasedEntityTest {
         }
     }
 
-    /** What is stored of remembered entities. */
+    /** Returns the stored events and snapshots that list the remembered entities, as text. */
     private List<String> lists() throws SQLException {
         List<String> lists = new ArrayList<>();
         try (ResultSet rows = statement.executeQuery("""

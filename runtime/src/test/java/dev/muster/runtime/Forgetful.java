@@ -3,7 +3,7 @@ package dev.muster.runtime;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 
-/** An entity that forgot a handler, for tests. */
+/** A test entity that has no handler for one of its requests, {@link Recall}. */
 public final class Forgetful extends Entity<Forgetful> {
     public sealed interface Command<R> extends Request<Forgetful, R> permits Remember, Recall {}
 

@@ -2,7 +2,7 @@ package dev.muster.runtime;
 
 import dev.muster.sharding.Sharding;
 
-/** Gives tests in other packages the parts of a node that are not API. */
+/** Gives tests in other packages access to the internals of a node. */
 public final class NodeAccess {
     private NodeAccess() {}
 

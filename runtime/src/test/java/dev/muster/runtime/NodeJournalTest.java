@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes whose journal is not the one that it seems to be. */
+/** Tests nodes whose journal file is a copy or has been moved. */
 class NodeJournalTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -278,7 +278,7 @@ class NodeStartTest {
         assertThat(process.exitValue()).isEqualTo(2);
     }
 
-    /** A program with a fault. */
+    /** A program that configures an invalid port. */
     public static final class Misconfigured {
         private Misconfigured() {}
 
@@ -316,7 +316,7 @@ class NodeStartTest {
         assertThat(process.exitValue()).isEqualTo(4);
     }
 
-    /** Nothing else keeps its process alive. */
+    /** A program that downs its own node. Only the node's threads keep the process alive. */
     public static final class Downed {
         private Downed() {}
 

@@ -96,7 +96,7 @@ class NodeTest {
         return Node.named("demo").data(data).entity(Riser.class, Riser::new, PATIENT.withRemember(Remember.ENTITIES));
     }
 
-    /** Counts how often it came into memory. */
+    /** Counts its activations. */
     public static final class Riser extends Entity<Riser> {
         static final AtomicInteger ACTIVATIONS = new AtomicInteger();
 
@@ -152,7 +152,7 @@ class NodeTest {
                 first.entity(Guest.class, "g" + number).await(new Guest.Greet());
             }
 
-            Thread.currentThread().interrupt(); // as by an executor that was told to stop at once
+            Thread.currentThread().interrupt(); // Simulates ExecutorService.shutdownNow().
             second.close();
 
             assertThat(Thread.interrupted()).isTrue();
@@ -165,7 +165,7 @@ class NodeTest {
         return Node.named("demo").data(data).entity(Guest.class, () -> new Guest(farewell), PATIENT);
     }
 
-    /** Says farewell when it leaves memory. */
+    /** Runs a callback when it is passivated. */
     public static final class Guest extends Entity<Guest> {
         private final Runnable farewell;
 
@@ -183,7 +183,7 @@ class NodeTest {
     }
 
     @Test
-    @SuppressWarnings("try") // a node ends before the test does
+    @SuppressWarnings("try") // a node is closed before the end of its try block
     void an_entity_type_that_the_first_node_lacks_is_hosted_by_a_node_that_has_it() {
         try (Node first = tallies().start()) {
             Node.Builder next = tallies()
@@ -348,7 +348,7 @@ class NodeTest {
         }
     }
 
-    /** Another release of {@link Rival}. */
+    /** The same entity type as {@link Rival}, in a release with an incompatible request. */
     static final class Scribe extends Entity<Scribe> {
         record Write(String line) implements Request<Scribe, Void> {}
 

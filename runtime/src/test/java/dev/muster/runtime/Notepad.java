@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Lines that are stored as a whole, for tests. */
+/** A test entity that saves a list of lines as its durable state. */
 public final class Notepad extends DurableEntity<Notepad, List<String>> {
     static final Set<String> PASSIVATED = ConcurrentHashMap.newKeySet();
 

@@ -21,8 +21,10 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A release whose upcast gives null, and the mended one after it, on the SQLite file of the first. */
-@SuppressWarnings("SameNameButDifferent") // as in releases of one entity
+/**
+ * Starts a release whose upcast returns null, and then a corrected one, on the SQLite journal of the original release.
+ */
+@SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
 class NullUpcastTest {
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofMinutes(1));
 

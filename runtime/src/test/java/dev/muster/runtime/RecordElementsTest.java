@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Records as the elements of replicated sets and registers. */
+/** Tests records as the elements of replicated sets and registers. */
 class RecordElementsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Passes the connections to one loopback port on to another. */
+/** A TCP proxy that forwards connections from one loopback port to another. */
 final class Relay implements AutoCloseable {
     private final int target;
     private final List<Socket> open = new CopyOnWriteArrayList<>();
@@ -29,7 +29,7 @@ final class Relay implements AutoCloseable {
         return relay;
     }
 
-    /** Takes connections, also after it was closed. */
+    /** Starts accepting connections. Can be called again after {@link #close}. */
     void listen(int port) throws IOException {
         ServerSocket listening = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
         server = listening;
@@ -40,7 +40,7 @@ final class Relay implements AutoCloseable {
         return server.getLocalPort();
     }
 
-    /** Keeps its connections, and passes nothing on until {@link #resume}. */
+    /** Keeps the connections open, but forwards no data until {@link #resume} is called. */
     void hang() {
         passing = new CompletableFuture<>();
     }
@@ -49,7 +49,7 @@ final class Relay implements AutoCloseable {
         passing.complete(null);
     }
 
-    /** How many bytes have passed. */
+    /** Returns the number of bytes forwarded in both directions. */
     long relayed() {
         return relayed.get();
     }
@@ -72,7 +72,7 @@ final class Relay implements AutoCloseable {
                 start(() -> pass(behind, client));
             }
         } catch (IOException e) {
-            // Closed.
+            // The relay was closed.
         }
     }
 
@@ -88,7 +88,7 @@ final class Relay implements AutoCloseable {
                 out.write(buffer, 0, count);
             }
         } catch (IOException e) {
-            // One end has gone; so does the other.
+            // One side has disconnected, and both sockets are now closed.
         }
     }
 

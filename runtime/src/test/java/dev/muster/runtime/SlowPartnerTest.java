@@ -31,7 +31,7 @@ class SlowPartnerTest {
     void a_node_retries_formation_within_its_join_timeout_when_its_partner_is_late() throws IOException {
         int first = freePort();
         int second = freePort();
-        int port = Math.min(first, second); // the lowest address forms the cluster
+        int port = Math.min(first, second); // The node with the lowest address forms the cluster.
         int partnerPort = Math.max(first, second);
         String[] seeds = {"127.0.0.1:" + port, "127.0.0.1:" + partnerPort};
         StartupPlan plan = StartupPlan.create(

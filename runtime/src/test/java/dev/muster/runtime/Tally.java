@@ -3,7 +3,7 @@ package dev.muster.runtime;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 
-/** A persistent counter, for tests. */
+/** An event-sourced counter for tests. */
 public final class Tally extends EventSourcedEntity<Tally, Long, Tally.Added> {
     public sealed interface Command<R> extends Request<Tally, R> permits Add, Get {}
 

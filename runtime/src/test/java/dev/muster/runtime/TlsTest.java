@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real certificates of a small authority, made by keytool. */
+/** Tests TLS between nodes with real certificates, which keytool issues from a test certificate authority. */
 class TlsTest {
     private static final String PASSWORD = "not-a-secret";
 

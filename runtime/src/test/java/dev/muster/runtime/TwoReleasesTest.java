@@ -18,8 +18,8 @@ import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes of two releases of an application, which differ in one entity. */
-@SuppressWarnings("SameNameButDifferent") // as in releases of one entity
+/** Runs nodes of two releases of an application that differ in one entity type. */
+@SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
 class TwoReleasesTest {
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofSeconds(30));
     private static final Duration BRIEF = Duration.ofSeconds(1);
@@ -47,7 +47,7 @@ class TwoReleasesTest {
         }
     }
 
-    /** Has a request, an event, and a component of an event more. */
+    /** Adds the request {@code Empty}, the event {@code Emptied} and a component of the event {@code Added}. */
     @Wire("Purse")
     static final class Second extends EventSourcedEntity<Second, Long, Second.Event> {
         record Add(long cents) implements Request<Second, Long> {}
@@ -75,7 +75,7 @@ class TwoReleasesTest {
         }
     }
 
-    /** Reads the events of the first release otherwise than they were meant. */
+    /** Narrows {@code cents} to an int, so it would misread the events of the first release. */
     @Wire("Purse")
     static final class Careless extends EventSourcedEntity<Careless, Long, Careless.Added> {
         record Get() implements Request<Careless, Long> {}
@@ -94,7 +94,7 @@ class TwoReleasesTest {
     }
 
     @Test
-    @SuppressWarnings("try") // a node ends before the test does
+    @SuppressWarnings("try") // a node is closed before the end of its try block
     void data_that_the_old_release_cannot_read_is_stored_once_that_release_has_left() {
         try (Node first = first().start()) {
             ask(first.entity(First.class, "a"), new First.Add(5));
@@ -174,7 +174,7 @@ class TwoReleasesTest {
     }
 
     @Test
-    @SuppressWarnings("try") // a node ends before the test does
+    @SuppressWarnings("try") // a node is closed before the end of its try block
     void state_fields_of_the_new_release_survive_an_update_by_the_old_release() {
         try (Node first = Node.named("shop")
                 .data(data)

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A full outbox slows callers down in their order, and never blocks the work that would empty it. */
+/** A full outbox delays requests without reordering them, and never blocks the work that would drain it. */
 class BackPressureTest {
     private static ProgrammableNode node;
 

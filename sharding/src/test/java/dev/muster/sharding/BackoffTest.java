@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Entities that fail again and again, of each kind, on one real node. */
+/** Tests the restart backoff of each kind of entity after repeated failures, on one real node. */
 class BackoffTest {
     private static final Duration LEAST = Duration.ofMillis(1_500);
 
@@ -116,7 +116,8 @@ class BackoffTest {
         });
 
         Adapter.toClassic(kit.system())
-                .actorSelection("/system/sharding/Dreamer/*/*/*") // the rosters; new ones call all whom they know
+                // The remembered-entities actors. On restart, they activate every remembered entity.
+                .actorSelection("/system/sharding/Dreamer/*/*/*")
                 .tell(PoisonPill.getInstance(), ActorRef.noSender());
         assertFails(dreamer.ask(new Dreamer.Rouse()).toCompletableFuture(), " failed 3 times in a row");
         Sleepyhead.ASLEEP.clear();
@@ -168,7 +169,7 @@ class BackoffTest {
         });
     }
 
-    /** Cannot always start, and is wanted all the time. */
+    /** A remembered entity whose activation fails while its id is in {@code Sleepyhead.ASLEEP}. */
     public static final class Dreamer extends Entity<Dreamer> {
         static final Set<String> AWAKE = ConcurrentHashMap.newKeySet();
 
@@ -187,7 +188,7 @@ class BackoffTest {
         }
     }
 
-    /** Cannot always start. */
+    /** An entity whose activation fails while its id is in {@code ASLEEP}. */
     public static final class Sleepyhead extends Entity<Sleepyhead> {
         static final Set<String> ASLEEP = ConcurrentHashMap.newKeySet();
 

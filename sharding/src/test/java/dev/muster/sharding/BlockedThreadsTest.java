@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An application blocks an entity's handler and the threads of Pekko's dispatchers. */
+/** Tests ask timeouts while the application blocks an entity's handler and the threads of Pekko's dispatchers. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class BlockedThreadsTest {
-    /** Of each of the two dispatchers that are blocked here. */
+    /** The thread count of each of the two dispatchers that these tests block. */
     private static final int THREADS = 4;
 
     private static final Duration SHORT = Duration.ofMillis(100);

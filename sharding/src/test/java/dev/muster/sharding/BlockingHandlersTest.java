@@ -39,7 +39,7 @@ class BlockingHandlersTest {
     private final Barrier database = new Barrier();
     private final CapturedLog log = new CapturedLog();
 
-    /** Its replay runs whatever the test wants. */
+    /** An entity that runs {@code onApply} for each event, so that a test can block its replay. */
     static final class Replayed extends EventSourcedEntity<Replayed, Integer, Replayed.Added> {
         record Added() {}
 
@@ -182,7 +182,7 @@ class BlockingHandlersTest {
 
         node.entity("first\nERROR").tell(run(this::queryDatabase));
         patiently().until(() -> !log.containing("[first\\nERROR]").isEmpty());
-        node.entity("second").tell(run(this::queryDatabase)); // Its report comes a second later.
+        node.entity("second").tell(run(this::queryDatabase)); // This handler is reported a second later.
         patiently().until(() -> !log.containing("[second]").isEmpty());
 
         assertThat(log.containing("[first\\nERROR]")).singleElement().satisfies(event -> {
@@ -241,7 +241,8 @@ class BlockingHandlersTest {
         try {
             IntStream.range(0, 100).forEach(i -> limited.executor().execute(reply::join));
             patiently().until(() -> limited.blockedHandlerCount() == 100);
-            limited.executor().execute(reply::join); // It is counted after the grace period of saturation has passed.
+            // This task is counted only after the saturation grace period has passed.
+            limited.executor().execute(reply::join);
             patiently().until(() -> limited.blockedHandlerCount() == 101);
 
             assertThat(limited.saturationReason()).isEmpty();

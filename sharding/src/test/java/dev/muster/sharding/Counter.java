@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-/** The counter of the design, unchanged. */
+/** The event-sourced counter from the README. */
 public final class Counter extends EventSourcedEntity<Counter, Long, Counter.Added> {
     public sealed interface Command<R> extends Request<Counter, R> permits Add, Get {}
 

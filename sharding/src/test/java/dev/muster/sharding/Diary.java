@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
-/** Keeps what somebody writes down, until asked to forget it. */
+/** An event-sourced list of texts that can be erased. */
 public final class Diary extends EventSourcedEntity<Diary, Diary.Pages, Diary.Written> {
     static final AtomicReference<CompletableFuture<String>> LETTER = new AtomicReference<>(new CompletableFuture<>());
 

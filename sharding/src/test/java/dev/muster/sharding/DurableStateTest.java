@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Entities that store their state as a whole, on one real node. */
+/** Tests durable-state entities on one real node. */
 class DurableStateTest {
     private static final Book BOOK = new Book("a");
 

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Entities that store their state, and what entities send, in the kit. */
+/** Tests durable-state entities and outgoing requests in the {@code EntityKit}. */
 class EntityKitStateTest {
     private static final Book BOOK = new Book("a");
 
@@ -151,7 +151,7 @@ class EntityKitStateTest {
                 .withMessageContaining("the state of Rock cannot be serialized");
     }
 
-    /** Grows beyond what can be encoded. */
+    /** An entity whose state can be nested too deeply to encode. */
     public static final class Tower extends DurableEntity<Tower, Shelf.Item> {
         public record Build(int storeys) implements Request<Tower, Void> {}
 
@@ -170,7 +170,7 @@ class EntityKitStateTest {
         }
     }
 
-    /** Has a state that is no value. */
+    /** An entity whose state type is not serializable. */
     public static final class Rock extends DurableEntity<Rock, Thread> {
         public record Roll() implements Request<Rock, Void> {}
 

@@ -150,7 +150,7 @@ class EntityKitTest {
                 .withMessageContaining("state() of Hasty must not be called in the constructor");
     }
 
-    /** Cannot apply negative events. */
+    /** An entity whose {@code apply} throws on a negative value. */
     public static final class Picky extends EventSourcedEntity<Picky, Picky.Seen, Picky.Stored> {
         static final Set<String> PASSIVATED = ConcurrentHashMap.newKeySet();
 
@@ -182,7 +182,7 @@ class EntityKitTest {
         }
     }
 
-    /** Asks for its state too early. */
+    /** An entity that calls {@code state()} in its constructor. */
     public static final class Hasty extends EventSourcedEntity<Hasty, Integer, Picky.Stored> {
         public Hasty() {
             super(0);
@@ -215,7 +215,7 @@ class EntityKitTest {
         }
     }
 
-    /** Says something again and again. */
+    /** An entity that replies with a repeated text, to produce large messages. */
     public static final class Repeater extends Entity<Repeater> {
         public record Repeat(String text, int times) implements Request<Repeater, String> {}
 

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Time in the kit: what is idle leaves memory as in a cluster, and entities read the same clock as the test. */
+/**
+ * Tests virtual time in the kit: idle entities are passivated as in a cluster, and entities read the same clock as the
+ * test.
+ */
 class EntityKitTimeTest {
     private static final Duration IDLE = EntitySettings.defaults().passivation().after();
 
@@ -19,7 +22,7 @@ class EntityKitTimeTest {
     private final List<String> lived = new ArrayList<>();
     private final EntityKit<Guest> guest = EntityKit.of(() -> new Guest(letter, lived), "g");
 
-    /** Counts in a field what it is asked, and says when it comes and goes. */
+    /** Counts greetings in a field that is not stored, and records each activation and passivation. */
     static final class Guest extends Entity<Guest> {
         record Greet() implements Request<Guest, Integer> {}
 
@@ -215,7 +218,7 @@ class EntityKitTimeTest {
         }
     }
 
-    /** As it was before it said from whom. */
+    /** The {@code Added} event as it was before it gained the {@code from} component. */
     @Wire(value = "Added", version = 2)
     record AddedByNobody(long cents) {}
 
@@ -261,7 +264,7 @@ class EntityKitTimeTest {
                 .withMessageContaining("upcastState(...)");
     }
 
-    /** Its state was a text once. */
+    /** An entity whose state was a plain string in an earlier release. */
     static final class Note extends DurableEntity<Note, Note.Text> {
         @Wire(version = 2)
         record Text(String title, String body) {}

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A reminder whose handler throws comes again, and holds no other one back. */
+/** A reminder whose handler throws fires again later and does not delay other reminders. */
 class FailingRemindersTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final AtomicBoolean IS_MENDED = new AtomicBoolean();
@@ -24,7 +24,7 @@ class FailingRemindersTest {
     private static ActorTestKit node;
     private static Sharding sharding;
 
-    /** Its state is what has rung. */
+    /** Its state lists the reminders that have fired. */
     private static final class Alarm extends DurableEntity<Alarm, List<String>> {
         record Arm(List<String> names) implements Request<Alarm, Void> {}
 
@@ -77,7 +77,7 @@ class FailingRemindersTest {
     }
 
     @Test
-    @Tag("chaos") // takes half a minute
+    @Tag("chaos") // Takes about 30 seconds.
     void a_reminder_whose_handler_threw_fires_again() {
         EntityRef<Alarm> alarm = sharding.entity(Alarm.class, "mended");
         alarm.await(new Alarm.Arm(List.of("mended", "tea")));

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A stored message, reply handler or reminder that fails delays only what has to stay behind it. */
 class FailingStoredWorkTest {
-    /** An entity that went down after repeated failures would outlast the test. */
+    /** The restart backoff outlasts the test, so an entity that entered it would fail the test. */
     private static final EntitySettings SETTINGS = TestNode.PATIENT
             .withRestartBackoff(Duration.ofMinutes(10), Duration.ofMinutes(10))
             .withPassivateAfter(Duration.ofMillis(200));

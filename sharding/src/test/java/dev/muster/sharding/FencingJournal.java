@@ -23,19 +23,19 @@ import scala.util.Failure;
 import scala.util.Try;
 
 /**
- * Pekko's journal in memory, which can be told to fail writes as a fenced one does. As our stores do, it counts on from the number up to which events
- * are deleted, if that is still to come.
+ * Pekko's in-memory journal, with switches that fail writes as a fenced journal does. As in Muster's stores, deleting
+ * beyond the highest sequence number advances that number.
  */
 public final class FencingJournal extends InmemJournal {
     static final AtomicBoolean FENCED = new AtomicBoolean();
 
-    /** A write is always refused if one of its events contains this. */
+    /** A write is always rejected if one of its events contains this text. */
     static final String REFUSED_TEXT = "too large for this journal";
 
     static final AtomicBoolean UNREADABLE = new AtomicBoolean();
     static final AtomicBoolean REFUSING = new AtomicBoolean();
 
-    /** The journal reports a write only once this is complete. */
+    /** The journal acknowledges a write only after this future completes. */
     static final AtomicReference<CompletableFuture<Void>> GATE =
             new AtomicReference<>(CompletableFuture.completedFuture(null));
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Entities that are erased, on one real node. */
+/** Tests entity erasure on one real node. */
 class ForgetTest {
     private static ActorTestKit kit;
     private static Sharding sharding;

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** An entity without memory that does a bit of everything. */
+/** A non-persistent entity that exercises serialization, failures, timers, pipes and the clock. */
 public final class Gadget extends Entity<Gadget> {
     static final CompletableFuture<String> OUTSIDE = new CompletableFuture<>();
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Shards change their node while messages for their entities are under way, and entities come and go all the time. */
+/** Shards move between nodes while requests are in flight and entities are constantly activated and passivated. */
 class HandOffTest {
     private static final int ENTITIES = 40;
     private static final int SENDERS = 4;
@@ -44,7 +44,6 @@ class HandOffTest {
     @TempDir
     private Path snapshots;
 
-    /** One node. */
     private record Site(ActorTestKit kit, Sharding sharding) {
         Cluster cluster() {
             return Cluster.get(kit.system());
@@ -55,7 +54,7 @@ class HandOffTest {
         }
     }
 
-    /** Writes down what it is told, where the test can read it: all nodes are in one process. */
+    /** Records the numbers it receives in a static map, which the test can read because all nodes share one process. */
     static final class Tape extends Entity<Tape> {
         private static final Map<String, List<Long>> TAPES = new ConcurrentHashMap<>();
 
@@ -111,7 +110,7 @@ class HandOffTest {
         assertThat(senders).allSatisfy(Sender::requireAllInOrder);
     }
 
-    /** Pekko's region, which knows where shards are, ends long before the node does. */
+    /** Pekko's shard region, which resolves shard locations, stops long before the node does. */
     @Test
     @Tag("slow")
     void asks_from_a_leaving_node_are_answered_until_it_has_left() {
@@ -139,7 +138,10 @@ class HandOffTest {
                 .containsOnly(0L);
     }
 
-    /** The coordinator writes where shards are to every member that it does not know to be exiting, and waits for their answers. */
+    /**
+     * The coordinator writes shard allocations to every member that it has not seen as exiting, and waits for their
+     * acknowledgments.
+     */
     @Test
     @Tag("slow")
     void a_leaving_node_stays_until_the_others_have_seen_that_it_is_exiting() {
@@ -149,7 +151,7 @@ class HandOffTest {
                 .selfMember()
                 .address()
                 .equals(first.cluster().state().getLeader());
-        Site leader = isFirst ? first : second; // the first one to know who is exiting
+        Site leader = isFirst ? first : second; // The leader is the first to see a member as exiting.
         Site other = isFirst ? second : first;
         CompletableFuture<List<MemberStatus>> seen = new CompletableFuture<>();
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(leader.kit().system());
@@ -203,7 +205,10 @@ class HandOffTest {
         return Awaitility.await().atMost(Duration.ofMinutes(3));
     }
 
-    /** Tells all entities in turn, some of them seldom so that they are passivated, and waits for one of them each time. */
+    /**
+     * Sends tells to all entities in rounds, to some of them so rarely that they are passivated. Each round ends by
+     * waiting for a reply from one entity.
+     */
     private static final class Sender extends Thread {
         private final int number;
         private final List<EntityRef<Tape>> entities;

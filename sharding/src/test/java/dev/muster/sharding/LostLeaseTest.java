@@ -22,7 +22,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What entities do when their node loses its lease. It does here as the actor stands still that renews it. */
+/**
+ * Tests entities on a node that has lost its lease. The tests cause the loss by suspending the actor that renews the
+ * lease.
+ */
 class LostLeaseTest {
     private ActorTestKit kit;
     private Sharding sharding;
@@ -83,7 +86,7 @@ class LostLeaseTest {
         }
     }
 
-    /** A node without a lease may have been removed, so it cannot know that no other release has a member. */
+    /** A node without a lease may have been removed, so it cannot be sure that no member runs another release. */
     @Test
     void the_release_contract_is_settled_only_with_a_lease() {
         ExtendedActorSystem system = (ExtendedActorSystem) kit.system().classicSystem();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Accounts pay each other directly and by reminders while handlers throw, writes are refused, and accounts are
+ * Accounts pay each other directly and through reminders while handlers throw, writes are rejected, and accounts are
  * passivated, snapshotted and erased. Thread scheduling varies between runs, so the seed fixes only the requests.
  */
 class MixedFeaturesTest {
@@ -129,7 +129,7 @@ class MixedFeaturesTest {
         }
     }
 
-    /** Every request has to end, with a reply or a failure. */
+    /** Sends random requests and asserts that each completes, with a reply or a failure. */
     private static void runRequests(Sharding sharding, Random random) {
         Semaphore window = new Semaphore(8);
         List<CompletableFuture<Void>> replies = new ArrayList<>();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Requests with a key run once. */
+/** A request with an idempotency key runs only once. */
 class OnceTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static ActorTestKit node;
@@ -162,7 +162,7 @@ class OnceTest {
                 .withMessageContaining("Gadget stores nothing");
     }
 
-    /** Tells later how much it has, and gets something by a timer meanwhile. */
+    /** Defers its reply to {@code Wait}, and meanwhile persists an event from a timer. */
     private static final class Miser extends EventSourcedEntity<Miser, Long, Miser.Got> {
         record Got(long cents) {}
 

@@ -3,21 +3,21 @@ package dev.muster.sharding;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** An order of which others want to know when it is paid, and which tells a ledger of each payment. Its state is the sum. */
+/** An order that defers replies until it is paid, and sends each payment to a ledger. Its state is the total paid. */
 final class Order extends EventSourcedEntity<Order, Long, Order.Paid> {
-    /** The ids of those that have left memory. */
+    /** The ids of the orders that have been passivated. */
     static final Queue<String> GONE = new ConcurrentLinkedQueue<>();
 
     record Paid(long cents) {}
 
     record Pay(long cents) implements Request<Order, Long> {}
 
-    /** Tells the ledger, and fails. */
+    /** Sends the payment to the ledger and then throws. */
     record PayBadly(long cents) implements Request<Order, Long> {}
 
     record AwaitPayment() implements Request<Order, Long> {}
 
-    /** Waits in its handler until the ledger has answered, which it must not do. */
+    /** Blocks in its handler until the ledger replies, which a handler should not do. */
     record Impatient() implements Request<Order, String> {}
 
     record GiveUp(String why) implements Request<Order, Integer> {}
@@ -57,7 +57,7 @@ final class Order extends EventSourcedEntity<Order, Long, Order.Paid> {
         GONE.add(id());
     }
 
-    /** Adds up what it is told. */
+    /** Collects the bookings that it receives. */
     static final class Ledger extends Entity<Ledger> {
         record Book(String order, long cents) implements Request<Ledger, Void> {}
 

@@ -5,24 +5,24 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Pays into purses, by messages that it stores, and wants to be reminded of things. Its state is what it has noted. */
+/** Pays into purses through its outbox, and sets reminders. Its state is a list of notes. */
 final class Payer extends EventSourcedEntity<Payer, List<String>, Payer.Noted> {
     record Noted(String text) {}
 
     record Pay(String purse, long cents) implements Request<Payer, Integer> {}
 
-    /** Pays so many purses at once. */
+    /** Pays the given number of purses in one write. */
     record Share(int purses) implements Request<Payer, Void> {}
 
-    /** Takes what may not be there. */
+    /** Withdraws from a purse, which may reject the withdrawal. */
     record Take(String purse, long cents) implements Request<Payer, Void> {}
 
-    /** Sends what the purse fails to handle, again and again. */
+    /** Sends a message whose handler in the purse always fails. */
     record Waste(String purse) implements Request<Payer, Void> {}
 
     record Remember(String text, Duration after) implements Request<Payer, Void> {}
 
-    /** Is erased by a reminder. */
+    /** Sets a reminder that erases the entity. */
     record LeaveSoon() implements Request<Payer, Void> {}
 
     record RememberDaily(String text) implements Request<Payer, Void> {}

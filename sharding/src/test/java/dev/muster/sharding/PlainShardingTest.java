@@ -23,7 +23,7 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** An application on Pekko Cluster Sharding that has nothing of Muster but two settings. */
+/** Tests a plain Pekko Cluster Sharding application that uses only Muster's failure detector and downing provider. */
 class PlainShardingTest {
     private static final EntityTypeKey<Where> GREETER = EntityTypeKey.create(Where.class, "greeter");
     private static final String SETTINGS = """
@@ -49,7 +49,7 @@ class PlainShardingTest {
 
     private final List<ActorTestKit> kits = new ArrayList<>();
 
-    /** Asks an entity for the address of the node it lives on. */
+    /** Asks an entity for the address of the node that hosts it. */
     record Where(ActorRef<String> replyTo) implements java.io.Serializable {
         private static final long serialVersionUID = 1L;
     }
@@ -104,7 +104,7 @@ class PlainShardingTest {
                 .tell(Join.create(Cluster.get(kits.get(0).system()).selfMember().address()));
     }
 
-    /** The address of the node that hosts an entity; empty when nobody answers soon. */
+    /** Returns the address of the node that hosts an entity, or an empty string if the ask times out. */
     private static String where(ActorTestKit from, String id) {
         try {
             return ClusterSharding.get(from.system())

@@ -23,7 +23,9 @@ final class Programmable extends EventSourcedEntity<Programmable, List<String>, 
 
     record Noted(String text) {}
 
-    /** Runs a script. When sent as a stored message, the sender runs {@code onReply} on the reply, unless it is empty. */
+    /**
+     * Runs a script. When sent as a stored message, the sender runs {@code onReply} on the reply, unless it is empty.
+     */
     record Run(String script, String onReply) implements Request<Programmable, Void> {
         Run whenAnswered(Function<Programmable, Effect<Void>> handler) {
             return new Run(script, run(handler).script());
@@ -64,7 +66,7 @@ final class Programmable extends EventSourcedEntity<Programmable, List<String>, 
         return forget().thenDone();
     }
 
-    /** Stores the messages to one receiver. */
+    /** Returns a write that adds messages for one receiver to the outbox. */
     Persisted<List<String>> send(String to, List<? extends Request<Programmable, ?>> messages) {
         Persisted<List<String>> write = persist();
         messages.forEach(message -> write.thenSend(other(to), message));

@@ -156,7 +156,7 @@ class ProtocolTableTest {
         }
     }
 
-    /** The same wire names as {@link Deep} with another component. */
+    /** Has the same wire names as {@link Deep}, but a nested component of another type. */
     @Wire("Deep")
     public static final class Deeper extends Entity<Deeper> {
         @Wire("Inner")

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Buys something that somebody must approve, from a shop outside the cluster, and can give it back for two weeks. */
+/** A workflow that pays, waits for an approval, orders from an external shop, and can then be undone for two weeks. */
 final class Purchase extends Workflow<Purchase, Purchase.Plan> {
     record Plan(String buyer, long cents, String approvedBy, String receipt) {}
 
@@ -16,13 +16,13 @@ final class Purchase extends Workflow<Purchase, Purchase.Plan> {
 
     record Receipt() implements Request<Purchase, String> {}
 
-    /** What is outside, and which release this is. */
+    /** The fake external shop, and the switches that simulate other releases. */
     static final class World {
         /** The steps that this release does not have. */
         final Set<String> removed = new HashSet<>();
-        /** What the shop was asked: what, and under which key. */
+        /** The calls to the shop, each as its operation and idempotency key. */
         final List<String> calls = new ArrayList<>();
-        /** Each answers one call. */
+        /** One future per call, which the test completes. */
         final List<CompletableFuture<String>> answers = new ArrayList<>();
 
         boolean isBroken;

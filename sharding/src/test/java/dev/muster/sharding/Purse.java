@@ -3,9 +3,9 @@ package dev.muster.sharding;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** Money, which must move once. Its state is what is in it. */
+/** An account in which each deposit or withdrawal must apply exactly once. Its state is the balance. */
 final class Purse extends EventSourcedEntity<Purse, Long, Purse.Moved> {
-    /** The ids of those that have left memory. */
+    /** The ids of the purses that have been passivated. */
     static final Queue<String> GONE = new ConcurrentLinkedQueue<>();
 
     record Moved(long cents) {}
@@ -16,7 +16,7 @@ final class Purse extends EventSourcedEntity<Purse, Long, Purse.Moved> {
 
     record Balance() implements Request<Purse, Long> {}
 
-    /** Cannot say how much is left. */
+    /** A withdrawal whose reply function throws. */
     record Lose(long cents) implements Request<Purse, Long> {}
 
     record Burn() implements Request<Purse, Void> {}

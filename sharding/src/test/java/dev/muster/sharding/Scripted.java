@@ -31,7 +31,7 @@ final class Scripted extends Workflow<Scripted, Scripted.Plan> {
 
     record GetText() implements Request<Scripted, String> {}
 
-    /** An outside service whose calls the test answers. */
+    /** A fake external service whose calls the test completes. */
     static final class Service {
         final List<String> keys = new ArrayList<>();
         final List<CompletableFuture<String>> answers = new ArrayList<>();

@@ -147,7 +147,8 @@ class ShardingTest {
         EntityRef<Gadget> gadget = sharding.entity(Gadget.class, "loud\nERROR");
 
         assertThatExceptionOfType(EntityFailed.class).isThrownBy(() -> gadget.await(new Gadget.Explode("too\nhot")));
-        assertThat(gadget.await(new Gadget.Ticks())).isZero(); // it has started again, and so it has been logged
+        // The entity has restarted, so its failure has been logged.
+        assertThat(gadget.await(new Gadget.Ticks())).isZero();
         logger.detachAppender(lines);
 
         assertThat(lines.list).singleElement().satisfies(line -> {
@@ -408,7 +409,7 @@ class ShardingTest {
                 .withMessage("Hasty is not an entity type of this node; register it before the node starts");
     }
 
-    /** The total, or nothing while the entity is being replaced. */
+    /** Returns the total, or empty while the entity is restarting. */
     private static Optional<Long> total(EntityRef<Counter> counter) {
         try {
             return Optional.of(counter.await(new Counter.Get()));
@@ -428,10 +429,10 @@ class ShardingTest {
         });
     }
 
-    /** Nobody ever asks it. */
+    /** An entity type that never receives a request. */
     public static final class Hermit extends Entity<Hermit> {}
 
-    /** Blocks its thread, as an entity must not. */
+    /** Blocks its thread, which an entity should not do. */
     public static final class Sleeper extends Entity<Sleeper> {
         public record Nap(long millis) implements Request<Sleeper, Long> {}
 

@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** An entity that stores its state as a whole, and sends things to others and to itself. */
+/** A durable-state entity that sends requests to other entities and to itself. */
 public final class Shelf extends DurableEntity<Shelf, Shelf.Stock> {
     static final Set<String> PASSIVATED = ConcurrentHashMap.newKeySet();
 

@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a test sees of stored messages and reminders. */
+/** Tests outbox messages and reminders in the {@code EntityKit}. */
 class StoredMessagesKitTest {
     private final EntityKit<Payer> kit = EntityKit.of(Payer::new, "p");
 
@@ -126,7 +126,7 @@ class StoredMessagesKitTest {
         assertThat(full.state()).isEqualTo(2L);
     }
 
-    /** Appends a digit for each reminder; the 2 cannot be the first. */
+    /** Appends a digit to its state for each reminder. The handler throws if 2 would be the first digit. */
     private static final class Alarm extends DurableEntity<Alarm, Long> {
         record Set() implements Request<Alarm, Void> {}
 
@@ -148,7 +148,7 @@ class StoredMessagesKitTest {
         }
     }
 
-    /** Sends something to many, and something else for each answer. */
+    /** Sends deposits to many purses, and a further message for each reply. */
     private static final class Relay extends DurableEntity<Relay, Long> {
         record Begin(int many) implements Request<Relay, Void> {}
 
@@ -168,7 +168,7 @@ class StoredMessagesKitTest {
         }
     }
 
-    /** Does what it should not. */
+    /** An entity whose handlers each misuse the API in a different way. */
     private static final class Hasty extends DurableEntity<Hasty, Long> {
         record Go(String cron) implements Request<Hasty, Void> {}
 

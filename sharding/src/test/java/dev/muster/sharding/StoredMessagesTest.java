@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Messages that are stored before they are sent arrive once, and reminders come. */
+/** Tests on a real node that outbox messages take effect exactly once and that reminders fire. */
 class StoredMessagesTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static ActorTestKit node;
@@ -87,7 +87,7 @@ class StoredMessagesTest {
     @Test
     void a_message_whose_receiver_fails_to_write_is_resent_and_takes_effect_once() {
         sharding.entity(Purse.class, "c").await(new Purse.Deposit(1));
-        payer("c").await(new Payer.Remember("far", Duration.ofDays(1))); // it is on the agenda
+        payer("c").await(new Payer.Remember("far", Duration.ofDays(1))); // Registers the payer in the wake-up schedule.
         FencingJournal.GATE.set(new CompletableFuture<>());
         CompletableFuture<Integer> paid =
                 payer("c").ask(new Payer.Pay("c", 30), LONG).toCompletableFuture();

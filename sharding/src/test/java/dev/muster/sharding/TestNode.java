@@ -9,14 +9,14 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Join;
 
-/** Real nodes for tests, whose journal is in memory. */
+/** Creates real nodes with an in-memory journal. */
 final class TestNode {
-    /** For tests of what entities answer, however busy the machine is. */
+    /** Settings with a long ask timeout, so that a busy machine does not fail tests of replies. */
     static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofMinutes(1));
 
     private TestNode() {}
 
-    /** One that joins itself. */
+    /** Starts a node that forms a cluster by joining itself. */
     static ActorTestKit start(Path snapshots, Map<String, ?> settings) {
         ActorTestKit kit = create(snapshots, settings);
         Cluster cluster = Cluster.get(kit.system());
@@ -24,7 +24,7 @@ final class TestNode {
         return kit;
     }
 
-    /** One that has not joined anybody yet. */
+    /** Creates a node that has not joined a cluster yet. */
     static ActorTestKit create(Path snapshots, Map<String, ?> settings) {
         Map<String, Object> all = new HashMap<>(settings);
         all.put("pekko.persistence.snapshot-store.local.dir", snapshots.toString());

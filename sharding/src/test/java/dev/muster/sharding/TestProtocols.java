@@ -3,7 +3,7 @@ package dev.muster.sharding;
 import dev.muster.sharding.codec.TypeProtocol;
 import java.util.List;
 
-/** Protocols as a node makes them, for tests of what is inside. */
+/** Builds entity protocols as a node does, for tests of internal packages. */
 public final class TestProtocols {
     private TestProtocols() {}
 

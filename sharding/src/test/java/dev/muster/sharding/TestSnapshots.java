@@ -19,15 +19,17 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializers;
 import scala.concurrent.Future;
 
-/** Snapshots in memory, through their serializer, with their metadata, which Pekko's store on files leaves out. */
+/**
+ * An in-memory snapshot store that serializes snapshots and keeps their metadata, which Pekko's file-based store drops.
+ */
 public final class TestSnapshots extends SnapshotStore {
-    /** By id and sequence number. */
+    /** The snapshots by persistence id and sequence number. */
     private static final Map<String, NavigableMap<Long, Row>> ROWS = new ConcurrentHashMap<>();
 
-    /** Each id and sequence number that was ever saved. */
+    /** The persistence id and sequence number of every snapshot that was ever saved. */
     static final List<String> SAVED = new CopyOnWriteArrayList<>();
 
-    /** The snapshots of these ids are found only when they are looked for again. */
+    /** The next load for each of these ids finds no snapshot; later loads behave normally. */
     static final Set<String> LATE = ConcurrentHashMap.newKeySet();
 
     private final Serialization serialization =
@@ -35,12 +37,15 @@ public final class TestSnapshots extends SnapshotStore {
 
     private record Row(SnapshotMetadata metadata, int serializer, String manifest, Cbor bytes) {}
 
-    /** The sequence numbers of an id's snapshots. */
+    /** Returns the sequence numbers of the snapshots of a persistence id. */
     static Set<Long> of(String id) {
         return Set.copyOf(rows(id).keySet());
     }
 
-    /** Leaves a snapshot as releases did that knew no forms. */
+    /**
+     * Removes the schema marker from the snapshots of a persistence id, as if a release without markers had written
+     * them.
+     */
     static void unmark(String id) {
         rows(id).replaceAll((number, row) -> new Row(
                 new SnapshotMetadata(id, number, row.metadata().timestamp()),
@@ -49,7 +54,7 @@ public final class TestSnapshots extends SnapshotStore {
                 row.bytes()));
     }
 
-    /** Loses all snapshots of an id. */
+    /** Simulates the loss of all snapshots of a persistence id. */
     static void forget(String id) {
         rows(id).clear();
     }

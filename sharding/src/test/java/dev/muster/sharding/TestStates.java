@@ -19,7 +19,7 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializers;
 
-/** States in memory, through their serializer, in a store which can be told to fail. */
+/** An in-memory durable state store that serializes states and has switches to inject failures. */
 public final class TestStates implements DurableStateStoreProvider, DurableStateUpdateStore<Object> {
     static final AtomicBoolean FENCED = new AtomicBoolean();
     static final AtomicBoolean UNREADABLE = new AtomicBoolean();
@@ -27,7 +27,7 @@ public final class TestStates implements DurableStateStoreProvider, DurableState
     /** The store fails the write of every state that contains this text. */
     static final String UNWRITABLE = "the store fails this write";
 
-    /** The store reports a write only once this is complete. */
+    /** The store applies and acknowledges a write only after this future completes. */
     static final AtomicReference<CompletableFuture<Void>> GATE =
             new AtomicReference<>(CompletableFuture.completedFuture(null));
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** {@code thenReply} and {@code thenRun} mean the same however a request arrives. */
+/** {@code thenReply} and {@code thenRun} behave the same regardless of how a request arrives. */
 class ThenRunTest {
     private static ProgrammableNode node;
 

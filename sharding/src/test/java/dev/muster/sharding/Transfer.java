@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-/** Money from one purse into another. */
+/** A workflow that moves money from one purse to another. */
 public final class Transfer extends Workflow<Transfer, Transfer.Plan> {
     public record Plan(String from, String to, long cents) {}
 

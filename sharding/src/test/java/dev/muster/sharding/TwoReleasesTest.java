@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node of an old release of an application and one of a new release serve the same entities. */
-@SuppressWarnings("SameNameButDifferent") // two releases have the same names
+@SuppressWarnings("SameNameButDifferent") // Both releases use the same names.
 class TwoReleasesTest {
     private final List<ActorTestKit> kits = new ArrayList<>();
 
@@ -130,7 +130,8 @@ class TwoReleasesTest {
                 .ignoreExceptions()
                 .until(() -> till.await(new NewTill.Pay(0, NewTill.Coin.EURO, null)), "old 0 EURO"::equals);
 
-        // On a busy machine the time may be up while an attempt is under way, of which nobody knows then.
+        // On a busy machine the ask may time out during an attempt, whose outcome is then unknown, so retry the
+        // assertion.
         patiently()
                 .untilAsserted(
                         () -> assertThat(till.ask(new NewTill.Refund(1)))
@@ -165,7 +166,10 @@ class TwoReleasesTest {
                 .withMessageContaining("POUND");
     }
 
-    /** Starts a node of a release. What has an owner stays there until that node leaves. */
+    /**
+     * Starts a node of one release. Rebalancing is effectively off, so a shard stays with its owner until that node
+     * leaves.
+     */
     private <E extends Entity<E>> Sharding start(Class<E> type, Supplier<E> factory, EntitySettings settings) {
         ActorTestKit kit = TestNode.create(snapshots, Map.of("pekko.cluster.sharding.rebalance-interval", "1h"));
         kits.add(kit);

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where the store takes events of a former owner, nothing can be promised to happen once. */
+/**
+ * If the store accepts events from a previous owner, exactly-once guarantees cannot hold, so features that need them
+ * are rejected.
+ */
 class UnfencedTypesTest {
     private static final String REASON = "stale-writes-found-at-recovery";
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an entity answers later, and what it sends with a write. */
+/** Tests deferred replies, and the tells that a handler sends along with a write. */
 class WaitingTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static ActorTestKit node;

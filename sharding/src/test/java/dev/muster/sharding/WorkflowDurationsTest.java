@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every duration that a workflow accepts has a meaning, however extreme it is. */
+/** Every duration that a workflow accepts has a defined meaning, even an extreme one. */
 class WorkflowDurationsTest {
     private final Service bank = new Service();
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Workflows on a real node, where entities leave memory all the time. */
+/** Tests workflows on a real node that passivates entities constantly. */
 class WorkflowOnNodeTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final Purchase.World WORLD = new Purchase.World();
@@ -33,7 +33,7 @@ class WorkflowOnNodeTest {
     private static ActorTestKit node;
     private static Sharding sharding;
 
-    /** Stores nothing. */
+    /** A non-persistent entity. */
     private static final class Mailer extends Entity<Mailer> {
         record Mail(String text) implements Request<Mailer, Integer> {}
 
@@ -58,7 +58,7 @@ class WorkflowOnNodeTest {
         record Text() implements Request<Greeting, String> {}
     }
 
-    /** Cannot do anything with the answer that it gets. */
+    /** A workflow whose {@code keep} function always throws. */
     private static final class Saving extends Workflow<Saving, Saving.Plan> {
         record Plan(String purse) {}
 
@@ -224,7 +224,7 @@ class WorkflowOnNodeTest {
         archiving.await(Archiving.start(new Archiving.Plan(kind)));
 
         Awaitility.await().atMost(LONG).ignoreException(EntityFailed.class).until(() -> {
-            archiving.await(Archiving.status()); // activates it again after each failed write
+            archiving.await(Archiving.status()); // Reactivates the workflow after each failed write.
             return sharding.stuck(Archiving.class).containsKey(kind);
         });
         assertThat(sharding.stuck(Archiving.class).get(kind).reason()).contains("has not been written");

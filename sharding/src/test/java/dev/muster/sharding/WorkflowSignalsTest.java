@@ -24,7 +24,7 @@ class WorkflowSignalsTest {
     private final Service quotes = new Service();
     private final AtomicInteger release = new AtomicInteger(1);
 
-    /** Release 1 cannot keep the note "bad". */
+    /** Returns a workflow whose {@code keep} function throws for the note "bad" in release 1. */
     private Harness quoting(String noteStep) {
         return new Harness(w -> {
             w.calling("quote", quotes).keep(Plan::plus);

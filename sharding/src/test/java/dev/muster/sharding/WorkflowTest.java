@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Workflows in virtual time: what they do when others refuse, when time passes, when they restart, and when their code changes. */
+/** Tests in virtual time how workflows handle rejections, deadlines, restarts and code changes. */
 class WorkflowTest {
     private static final Transfer.Plan PLAN = new Transfer.Plan("ann", "bob", 5);
 
@@ -70,7 +70,7 @@ class WorkflowTest {
         purchase.ask(Purchase.start(new Purchase.Plan("ann", cents, "", "")));
     }
 
-    /** To the call of the shop. */
+    /** Advances the purchase to the step that calls the shop. */
     private void startAndApprove() {
         start(5);
         last(purchase).reply(0L);
@@ -261,7 +261,7 @@ class WorkflowTest {
         assertThat(world.calls).hasSize(2);
         assertThat(world.keyOf(1)).isEqualTo(world.keyOf(0));
 
-        purchase.advance(Duration.ofMinutes(1)); // nobody answers
+        purchase.advance(Duration.ofMinutes(1)); // The attempt times out.
         purchase.advance(Duration.ofMinutes(2));
         assertThat(world.calls).hasSize(3);
         world.answers.get(1).complete("late");
@@ -395,7 +395,7 @@ class WorkflowTest {
         assertThat(last(purchase)).hasToString("ASK Purse [ann] Deposit[cents=5]");
     }
 
-    /** Starts a workflow with what it stores. */
+    /** An entity that starts a workflow through its outbox. */
     private static final class Customer extends EventSourcedEntity<Customer, Long, Customer.Ordered> {
         record Ordered(long cents) {}
 
@@ -428,7 +428,7 @@ class WorkflowTest {
         assertThat(last(customer).request()).isEqualTo(Transfer.start(new Transfer.Plan("ann", "shop", 5)));
     }
 
-    /** Asks somebody who would not know that it has answered. */
+    /** A non-persistent entity, which cannot deduplicate outbox messages. */
     private static final class Forgetful extends Entity<Forgetful> {
         record Ask() implements Request<Forgetful, Void> {}
 
@@ -463,7 +463,7 @@ class WorkflowTest {
         assertThat(status.reason()).contains("an entity id must have at least one character");
     }
 
-    /** One that begins with a call. */
+    /** A workflow whose first step is a call. */
     private static final class Booking extends Workflow<Booking, Booking.Plan> {
         record Plan() {}
 
@@ -489,7 +489,7 @@ class WorkflowTest {
         assertThat(keys.stream().distinct()).hasSize(1);
     }
 
-    /** One whose steps do not say what they should. */
+    /** A workflow that returns null from a function of the step named in its plan, until it is fixed. */
     private static final class Forgetting extends Workflow<Forgetting, Forgetting.Plan> {
         record Plan(String at) {}
 
@@ -558,7 +558,7 @@ class WorkflowTest {
         assertThat(where(kit)).isEqualTo("DONE ");
     }
 
-    /** Whatever a constructor may say wrong. */
+    /** A workflow whose constructor runs the invalid declarations that a test supplies. */
     private static final class Wrong extends Workflow<Wrong, Wrong.Plan> {
         record Plan() {}
 

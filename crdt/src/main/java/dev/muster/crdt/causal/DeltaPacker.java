@@ -24,7 +24,7 @@ final class DeltaPacker {
         return remainingBytes > 0;
     }
 
-    boolean add(Write write) {
+    boolean addAndCheckRoom(Write write) {
         remainingBytes -= Delta.sizeOf(
                 write, writes.isEmpty() ? null : writes.get(writes.size() - 1).key());
         writes.add(write);
@@ -42,7 +42,7 @@ final class DeltaPacker {
             if (write == null) {
                 putReplacement(replacement);
             } else {
-                add(write);
+                addAndCheckRoom(write);
             }
         }
         return hasRoom();

@@ -226,7 +226,7 @@ public final class Shard {
      */
     public Delta delta(CausalContext dots, int maxBytes) {
         DeltaPacker packer = new DeltaPacker(this, maxBytes);
-        forEachWrite(dots, packer::add);
+        forEachWrite(dots, packer::addAndCheckRoom);
         forEachReplacement(dots, packer::add);
         if (packer.hasRoom()) {
             // A replaced dot must be sent together with its replacement, or a reader would see neither value.

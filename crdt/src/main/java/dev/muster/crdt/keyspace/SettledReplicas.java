@@ -18,8 +18,8 @@ public record SettledReplicas(SortedSet<Long> replicas) {
     }
 
     /**
-     * Returns the required dots that are not in {@code seen}. Gaps in the writes of settled replicas are permanent and
-     * do not count as missing.
+     * Returns the required dots that are not in {@code seen}. No more writes can arrive from these departed replicas,
+     * so gaps in their sequences do not count as missing.
      */
     public CausalContext missingDots(CausalContext required, CausalContext seen) {
         CausalContext missing = required.subtract(seen);

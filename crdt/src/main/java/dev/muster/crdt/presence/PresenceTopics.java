@@ -32,7 +32,7 @@ public final class PresenceTopics implements MembershipObserver {
     private final CrdtStore store;
     private final HandleContext handleContext;
     private final PresenceTimers timers;
-    /** A topic stays in this map while a session, subscription or reader references it. */
+    /** Topics are held weakly, so one is garbage collected once no session, subscription or reader refers to it. */
     private final WeakValueMap<String, PresenceTopic> topics = new WeakValueMap<>();
 
     private final AtomicLong sessionCounter = new AtomicLong();

@@ -121,7 +121,7 @@ final class DurableKeyWriter {
         this.flushes = new DurableFlushes(retransmitNanos);
     }
 
-    DurableFlushes flushes() {
+    DurableFlushes pendingFlushes() {
         return flushes;
     }
 

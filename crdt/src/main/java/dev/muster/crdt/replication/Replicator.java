@@ -169,7 +169,7 @@ public final class Replicator {
      */
     public void requestFlush(long nowNanos, long requestId, Level level, Duration timeout) {
         if (level.equals(Level.STORED)) {
-            durableWriter.flushes().add(requestId, nowNanos + timeout.toNanos(), lastAnnouncedSequences);
+            durableWriter.pendingFlushes().add(requestId, nowNanos + timeout.toNanos(), lastAnnouncedSequences);
             return;
         }
         List<CausalContext> written = new ArrayList<>(Key.SHARDS);
@@ -222,7 +222,7 @@ public final class Replicator {
     public List<WaitOutcome> drainOutcomes(long nowNanos) {
         List<WaitOutcome> outcomes = quorumRequests.drainOutcomes(nowNanos, neighbors.values());
         outcomes.addAll(sessionCatchUps.drainOutcomes());
-        durableWriter.flushes().drainOutcomesTo(outcomes);
+        durableWriter.pendingFlushes().drainOutcomesTo(outcomes);
         return outcomes;
     }
 
@@ -273,7 +273,7 @@ public final class Replicator {
             durableWriter.onPersistRequest(from, persistRequest);
             durableWriter.exchangePersistMessages(nowNanos, outgoing);
         } else if (message instanceof ReplicationMessage.PersistAck persistAck) {
-            durableWriter.flushes().onPersisted(persistAck.requestId());
+            durableWriter.pendingFlushes().onPersisted(persistAck.requestId());
             durableWriter.exchangePersistMessages(nowNanos, outgoing);
         } else {
             antiEntropy.receive(nowNanos, neighbor, message, outgoing);

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** The laws of a join semilattice and of deltas, over states that three replicas reach by chance with writes of every type. */
+/**
+ * Checks the join-semilattice and delta laws on states that three replicas reach through random writes of every type.
+ */
 class ShardTest {
     private static final int SEEDS = 1000;
     private static final int REPLICAS = 3;
@@ -177,8 +179,9 @@ class ShardTest {
     }
 
     /**
-     * A join that kept only the newest write of each replica would depend on the order: what is newest may be removed, and what it
-     * pushed out is still in force for whoever never met the two together. Only a write says what it replaces.
+     * A join that kept only the newest write of each replica would depend on delivery order: the newest write may be
+     * removed, while the write it displaced stays in effect on replicas that never held both. Only a write itself
+     * determines what it replaces.
      */
     @Test
     void a_newer_write_of_the_same_replica_removes_only_the_writes_it_replaced() {

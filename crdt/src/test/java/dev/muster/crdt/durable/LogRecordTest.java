@@ -15,7 +15,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class LogRecordTest {
-    /** A snapshot of the prefix "k", in which replica 7 has written three times, and the set "k" has its second write. */
+    /**
+     * A snapshot of the prefix "k", in which replica 7 has written three times and the set "k" contains its second
+     * write.
+     */
     private static final byte[] FORMAT_1 = HexFormat.of()
             .parseHex("010101" + "01016b" + "0105" + "010000000000000007" + "010102016b02012a" + "0000"
                     + "010000000000000007" + "01010102");

@@ -15,7 +15,7 @@ class MemberVisibilityTest {
     private final MemberVisibility visibility = new MemberVisibility(5 * SECOND);
     private long nowNanos = -1000 * SECOND;
 
-    /** Lets a time pass and says in which of its seconds the node appeared or disappeared, counted from the first. */
+    /** Advances the clock one second at a time and returns after how many seconds the node was shown or hidden. */
     private List<String> during(int seconds) {
         List<String> turns = new ArrayList<>();
         boolean isShown = isShown();

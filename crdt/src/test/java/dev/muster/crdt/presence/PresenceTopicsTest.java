@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Two nodes whose stores exchange their states by hand. */
+/** Tests two nodes whose stores the test synchronizes directly. */
 class PresenceTopicsTest {
     private static final Duration HIDE_AFTER = Duration.ofSeconds(5);
 

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Replicas under random faults, judged by the log of the operations, and the same with one rule of the protocol broken. */
+/**
+ * Checks replicas under random faults against the operation log, then verifies that the check fails when a protocol
+ * rule is broken.
+ */
 class ConvergenceTest {
     private static final int FIRST_SEED = Integer.getInteger("muster.crdt.seed", 0);
     private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", 80);
@@ -24,7 +27,7 @@ class ConvergenceTest {
     @Test
     void replicas_converge_and_lose_no_write_under_loss_duplication_reordering_and_partition() {
         for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-            Schedule schedule = new Schedule(seed);
+            ReplicationSchedule schedule = new ReplicationSchedule(seed);
             schedule.writeThroughAPartition();
             schedule.requireThatAllBecomeEqual();
         }
@@ -34,7 +37,7 @@ class ConvergenceTest {
     @Tag("slow")
     void replicas_converge_while_nodes_crash_restart_and_join() {
         for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-            Schedule schedule = new Schedule(seed);
+            ReplicationSchedule schedule = new ReplicationSchedule(seed);
             schedule.writeThroughCrashesAndJoins();
             schedule.requireThatAllBecomeEqual();
         }
@@ -45,7 +48,7 @@ class ConvergenceTest {
     void the_simulation_detects_a_deliberately_broken_protocol(Bug bug) {
         int noticed = 0;
         for (int seed = 0; seed < SEEDS_FOR_A_BUG && noticed == 0; seed++) {
-            Schedule schedule = new Schedule(seed);
+            ReplicationSchedule schedule = new ReplicationSchedule(seed);
             bug.planting.accept(schedule.cluster());
             try {
                 schedule.writeThroughCrashesAndJoins();
@@ -59,10 +62,11 @@ class ConvergenceTest {
     }
 
     /**
-     * The four rules, each broken, and what other systems got wrong. Two of their bugs have no place here: there is no buffer that a
-     * neighbor could pin, as what is owed is dots, and the join has nothing to normalize.
+     * Violations of each of the protocol's four rules, and bugs known from other systems. Two such bugs cannot occur
+     * here: a neighbor cannot pin a buffer, because pending changes are tracked as dots, and the join has nothing to
+     * normalize.
      */
-    @SuppressWarnings("ImmutableEnumChecker") // the functions have no state
+    @SuppressWarnings("ImmutableEnumChecker") // the functions are stateless
     enum Bug {
         A_REMOVAL_HAS_NO_DOT(sending((from, delta) -> {
             List<Replacement> others = new ArrayList<>(delta.replacements());
@@ -89,7 +93,7 @@ class ConvergenceTest {
             });
             return replaced.subtract(inForce.build());
         }))),
-        /** So a delta is taken over a gap as if there was none. */
+        /** A delta that follows a gap is applied as if there were no gap. */
         THE_CONTEXT_IS_A_MAXIMUM(sending((from, delta) -> {
             CausalContext.Builder dead = new CausalContext.Builder().add(delta.dead());
             delta.writes().stream()
@@ -97,7 +101,7 @@ class ConvergenceTest {
                     .forEach(write -> dead.add(write.replica(), 1, write.sequence() - 1));
             return new Delta(delta.writes(), delta.replacements(), dead.build());
         })),
-        /** So a write that was overtaken by its removal comes back. */
+        /** A write that arrives after its removal is resurrected. */
         THE_REMOVAL_OF_WHAT_IS_NOT_HERE_IS_FORGOTTEN(
                 receiving((at, delta) -> withReplaced(delta, replaced -> replaced.intersect(at.context())))),
         WHAT_NEED_NOT_BE_SENT_ANY_MORE_IS_NOT_TOLD(
@@ -132,7 +136,7 @@ class ConvergenceTest {
             return cluster -> cluster.receiving = onDeltas(change);
         }
 
-        /** What becomes of a delta at a node that has this shard. */
+        /** Transforms a delta, given the node's current shard. */
         private interface Change {
             Delta changed(Shard here, Delta delta);
         }

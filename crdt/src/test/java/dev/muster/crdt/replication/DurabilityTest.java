@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Durable keys in simulation. */
+/** Tests durable keys in a simulated cluster. */
 class DurabilityTest {
     private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", 18);
 
@@ -226,7 +226,7 @@ class DurabilityTest {
         return cluster.end(node).reached() == 1;
     }
 
-    /** Gives a node that does not read the log itself. */
+    /** Restarts all nodes and returns one that does not read the log itself. */
     private SimulatedCluster.Node restartAll() {
         IntStream.range(0, 3).forEach(cluster::crash);
         IntStream.range(0, 3).forEach(cluster::start);
@@ -268,7 +268,7 @@ class DurabilityTest {
         assertThat(cluster.node(2).store.counterSlot(COUNTER).value()).isEqualTo(1);
     }
 
-    /** What the start of a node waits for. */
+    /** Requests the same catch-ups that a node waits for at startup. */
     @Test
     void nodes_that_start_in_any_order_promptly_restore_the_stored_data() {
         for (int seed = 0; seed < SEEDS / 6; seed++) {

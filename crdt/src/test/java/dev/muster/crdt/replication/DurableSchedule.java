@@ -22,13 +22,14 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * Random writes and flushes of durable keys while nodes crash, one or all, or go on after their removal, and network and store fail. Each
- * addition to the counter is a bit of its own, so its value tells what was lost and what was counted twice.
+ * Runs random writes and flushes of durable keys while the network and the store fail, and while nodes crash (one or
+ * all) or keep running after their removal. Each addition to the counter uses its own bits, so the value shows which
+ * were lost or counted twice.
  */
 final class DurableSchedule {
     static final Key COUNTER = new Key("kept count", Key.Type.COUNTER);
     static final Key SET = new Key("kept", Key.Type.SET);
-    /** Not durable, and under the same causal context. */
+    /** A non-durable key that shares the causal context of the durable set. */
     static final Key PASSING = IntStream.range(0, 100_000)
             .mapToObj(number -> new Key("passing " + number, Key.Type.SET))
             .filter(key -> key.shard() == SET.shard())
@@ -44,7 +45,10 @@ final class DurableSchedule {
     private final List<Integer> addresses =
             new ArrayList<>(IntStream.range(0, 60).boxed().toList());
 
-    /** Counts, and adds its number to both sets; perhaps it also removes an earlier one from the durable set. */
+    /**
+     * One call, which adds to the counter, adds its number to both sets, and may remove an earlier number from the
+     * durable set.
+     */
     private record Call(SimulatedCluster.Node at, int removed) {}
 
     DurableSchedule(int seed) {
@@ -165,7 +169,7 @@ final class DurableSchedule {
         Call call = calls.get(number);
         String what = "call " + number + ", seed " + seed;
         if (cluster.all().contains(call.at)) {
-            flushed.add(number); // it was written behind long ago
+            flushed.add(number); // Write-behind has stored it by now.
             assertThat(set(node, PASSING).contains(element(number)))
                     .as("not durable, %s", what)
                     .isTrue();

@@ -10,13 +10,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
-/** What handles need when there is no replicator: reads see what is here. */
+/** Provides a handle context for tests without a replicator. Reads return the local state. */
 public final class Handles implements HandleContext.Replication {
     private static final CompletionStage<Void> DONE = CompletableFuture.completedFuture(null);
 
     private Handles() {}
 
-    /** The key of a counter that is in no map. */
+    /** Returns the key of a top-level counter. */
     public static Key counter(String name) {
         return new Key(name, Key.Type.COUNTER);
     }

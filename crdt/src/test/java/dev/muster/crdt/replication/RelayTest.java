@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Clusters so large that members pass changes on for each other, in simulation. */
+/** Simulates clusters large enough that members relay changes for each other. */
 class RelayTest {
     private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", 2);
     private static final int NODES = PeerOverlay.MAX_FULL_MESH_SIZE + 4;
@@ -35,11 +35,11 @@ class RelayTest {
     private final SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 0);
 
     /**
-     * What changes of one node cost.
+     * The cost of replicating the changes of one node.
      *
-     * @param copies all bytes that the busiest node sent, over those of the changes
-     * @param millis the longest until one was everywhere
-     * @param idleBytes what the busiest node sent in a second before
+     * @param copies the bytes sent by the busiest node, divided by the size of the changes
+     * @param millis the longest time that a change took to reach every node
+     * @param idleBytes the bytes sent by the busiest node in one idle second before the changes
      */
     private record Cost(double copies, long millis, long idleBytes) {}
 
@@ -54,7 +54,7 @@ class RelayTest {
         requireConstantCost(1000);
     }
 
-    @SuppressWarnings("SystemOut") // the figures of docs/reference/scale.md
+    @SuppressWarnings("SystemOut") // prints the figures for docs/reference/scale.md
     private void requireConstantCost(int nodes) {
         start(nodes);
 
@@ -102,7 +102,8 @@ class RelayTest {
     @Tag("slow")
     void each_node_stays_consistent_while_the_cluster_shrinks_below_the_relay_threshold() {
         for (int seed = 0; seed < SEEDS; seed++) {
-            Schedule schedule = new Schedule(seed, PeerOverlay.MAX_FULL_MESH_SIZE + (seed % 2 == 0 ? 2 : 6));
+            ReplicationSchedule schedule =
+                    new ReplicationSchedule(seed, PeerOverlay.MAX_FULL_MESH_SIZE + (seed % 2 == 0 ? 2 : 6));
             schedule.writeThroughAPartition();
             schedule.writeThroughCrashesAndJoins();
             schedule.requireThatAllBecomeEqual();
@@ -165,7 +166,7 @@ class RelayTest {
         List<Long> millis = new ArrayList<>();
         long bytes = busiest(() -> {
             IntStream.rangeClosed(1, CHANGES).forEach(number -> millis.add(spread(number)));
-            cluster.runFor(SECOND); // for what is sent again
+            cluster.runFor(SECOND); // Includes retransmissions.
         });
         return new Cost((double) bytes / (CHANGES * CHANGE_BYTES), Collections.max(millis), idleBytes);
     }

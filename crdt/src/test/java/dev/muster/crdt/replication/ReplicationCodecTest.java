@@ -25,11 +25,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReplicationCodecTest {
     private static final long A = -7;
     private static final long B = 12345678901234L;
-    /** One of those who wrote what is in the examples, and neither the first nor the last of them. */
+    /** A replica that has writes in the examples and is neither the first nor the last of the writers. */
     private static final long WRITER = 0;
 
     private static final Shard SHARD = shard(60);
-    /** Behind the version, two nodes, the kind and the shard. */
+    /** The offset of the depth, which follows the version, two node ids, the message kind and the shard. */
     private static final int DEPTH_AT = 1 + 2 * Long.BYTES + 2;
 
     static Stream<ReplicationMessage> messages() {
@@ -56,7 +56,7 @@ class ReplicationCodecTest {
                 new ReplicationMessage.RightsRequest("stock", 5));
     }
 
-    /** With writes of every type, by replicas of both signs, and with gaps. */
+    /** Builds a shard with writes of every type, positive and negative replica ids, and gaps in its context. */
     private static Shard shard(int writes) {
         OperationLog log = new OperationLog("map" + Key.DIVIDER + "key");
         Random random = new Random(1);
@@ -124,7 +124,7 @@ class ReplicationCodecTest {
                 .hasMessageContaining("245760");
     }
 
-    /** It had the replicas in other places, so that a frame might be read as what it is not. */
+    /** Version 1 stored the replicas at other positions, so its frames could be misread. */
     @Test
     void a_version_1_frame_is_rejected() {
         byte[] frame = ReplicationCodec.encode(new Envelope(A, B, new ReplicationMessage.Ack(7)));

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What replication costs, and what it does when a node is new, silent, or gone. */
+/** Tests the cost of replication and its behavior with new, unresponsive and departed nodes. */
 class ReplicationTest {
     private static final Key LARGE = new Key("large", Key.Type.SET);
 
@@ -121,7 +121,7 @@ class ReplicationTest {
         SimulatedCluster cluster = new SimulatedCluster(4, CrdtSettings.lan(), 2);
 
         for (int i = 0; i < 100; i++) {
-            // Two or three of these nearly fill a message, which then takes one more.
+            // Two or three of these nearly fill a message, and then one more is added to it.
             byte[] large = new byte[CrdtStore.MAX_ELEMENT_BYTES - 40];
             large[0] = (byte) i;
             add(cluster.node(0), large);

@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** A user whose requests reach one node after another. */
+/** Tests session tokens for a user whose successive requests reach different nodes. */
 class SessionTest {
     private static final Key CART = new Key("cart", Key.Type.SET);
     private static final Duration TIMEOUT = Duration.ofSeconds(20);

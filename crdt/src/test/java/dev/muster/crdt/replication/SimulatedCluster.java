@@ -23,7 +23,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Several nodes, all of them but the actor, over a virtual network that carries the real frames. */
+/** Runs several nodes with all production code except the actor, over a virtual network that carries real frames. */
 public final class SimulatedCluster {
     public static final long MILLI = 1_000_000;
     public static final long SECOND = 1000 * MILLI;
@@ -34,21 +34,21 @@ public final class SimulatedCluster {
     private final TreeMap<String, Node> nodes = new TreeMap<>();
     private long lastUid;
 
-    /** What becomes of a message at a node. */
+    /** Transforms a message at a node, to inject faults. */
     interface Tampering {
         ReplicationMessage tampered(Node at, ReplicationMessage message);
     }
 
-    /** Before it is sent. */
+    /** Applied before a message is sent. */
     Tampering sending = (from, message) -> message;
 
-    /** When it has arrived. */
+    /** Applied when a message has arrived. */
     Tampering receiving = (at, message) -> message;
 
-    /** Whether a node that starts again is the replica it was before, though it has forgotten everything. */
+    /** Whether a restarted node reuses its previous replica id even though it has lost its state. */
     boolean reusesReplicas;
 
-    /** Of the nodes that start from now on. */
+    /** The capabilities of nodes that start from now on. */
     MemberCapabilities capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of()));
 
     final SimulatedLog log;
@@ -71,7 +71,7 @@ public final class SimulatedCluster {
         return network;
     }
 
-    /** A new run at the address of this number, which everybody hears of at once. */
+    /** Starts a new incarnation at the address with this number. All members see it join immediately. */
     public Node start(int number) {
         return start(number, reusesReplicas ? number + 1 : ++lastUid);
     }
@@ -85,7 +85,7 @@ public final class SimulatedCluster {
         return node;
     }
 
-    /** Many first nodes, which hear of each other all at once and show no presence. */
+    /** Starts many initial nodes, which all see each other immediately and do not track presence. */
     void startTogether(int count) {
         SortedSet<NodeId> all = new TreeSet<>();
         for (int number = 0; number < count; number++) {
@@ -106,13 +106,13 @@ public final class SimulatedCluster {
                 node.id.address(), settings.flushInterval().toNanos(), node::tick);
     }
 
-    /** Ends a node without a word; the others hear of it one after another. */
+    /** Crashes a node. The other nodes see its removal one after another. */
     public void crash(int number) {
         network.crash(node(number).id.address());
         remove(number);
     }
 
-    /** The others go on without a node, which does not hear of it. */
+    /** Removes a node from the membership of the others without notifying the node itself. */
     void remove(int number) {
         Node dead = node(number);
         nodes.remove(dead.id.address());
@@ -147,7 +147,7 @@ public final class SimulatedCluster {
         return new ArrayList<>(nodes.values());
     }
 
-    /** Runs until the first request of a node has ended. */
+    /** Runs the simulation until one of the node's requests completes, and returns its outcome. */
     WaitOutcome end(Node node) {
         for (int step = 0; step < 30_000; step++) {
             List<WaitOutcome> ended = node.replicator.drainOutcomes(network.nowNanos());
@@ -171,7 +171,7 @@ public final class SimulatedCluster {
         return true;
     }
 
-    /** One run of one process. */
+    /** One incarnation of a node. */
     public final class Node {
         public final NodeId id;
         public final CrdtStore store;
@@ -206,7 +206,7 @@ public final class SimulatedCluster {
             replicator.nextLogTask(nowNanos).ifPresent(task -> task.dispatchTo(log.at(this)));
         }
 
-        /** The last tick and the handing over; the node stays to be asked. */
+        /** Performs the last tick and starts the final hand-over. The node keeps responding to messages. */
         public void close() {
             tick(network.nowNanos());
             replicator.close(network.nowNanos()).forEach(this::send);

@@ -12,7 +12,10 @@ import java.util.Random;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
-/** The fenced log of a simulated cluster. Each record takes its time, and one whose write fails may be there all the same. */
+/**
+ * The fenced log of a simulated cluster. Each write takes a random time, and a write that fails may still have been
+ * stored.
+ */
 final class SimulatedLog {
     private final VirtualNetwork<?> network;
     private final Random random;
@@ -22,7 +25,7 @@ final class SimulatedLog {
     long writtenBytes;
     double failures;
     boolean isFenced = true;
-    /** What becomes of the records when they are read. */
+    /** Transforms the records when they are read, to inject faults. */
     UnaryOperator<List<byte[]>> reading = all -> all;
 
     SimulatedLog(VirtualNetwork<?> network, Random random) {
@@ -30,7 +33,7 @@ final class SimulatedLog {
         this.random = random;
     }
 
-    /** Puts a backup in its place, in which nobody holds the fence. */
+    /** Replaces the log with a backup in which no node holds the fence. */
     void restore(List<byte[]> backup) {
         records = new ArrayList<>(backup);
         holder = 0;

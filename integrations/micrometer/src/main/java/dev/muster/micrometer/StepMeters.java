@@ -24,15 +24,15 @@ final class StepMeters implements StepRecorder {
      * Bucket boundaries from 100 µs to 50 s, at 1, 2.5 and 5 times each power of ten. They are coarse because each
      * bucket adds a series for every request class.
      */
-    private static final Duration[] DURATION_BUCKETS = LongStream.iterate(100_000, nanos -> nanos * 10)
+    private static final Duration[] DURATION_BUCKETS = LongStream.iterate(100_000, durationNanos -> durationNanos * 10)
             .limit(6)
-            .flatMap(nanos -> LongStream.of(nanos, nanos * 5 / 2, nanos * 5))
+            .flatMap(durationNanos -> LongStream.of(durationNanos, durationNanos * 5 / 2, durationNanos * 5))
             .mapToObj(Duration::ofNanos)
             .toArray(Duration[]::new);
 
     /** Bucket boundaries from 64 bytes to 16 MiB, growing by a factor of four. */
     private static final double[] SIZE_BUCKETS =
-            DoubleStream.iterate(64, bytes -> bytes * 4).limit(10).toArray();
+            DoubleStream.iterate(64, sizeBytes -> sizeBytes * 4).limit(10).toArray();
 
     private final MeterRegistry registry;
     private final Map<Series, SeriesMeters> meters = new ConcurrentHashMap<>();
@@ -44,10 +44,11 @@ final class StepMeters implements StepRecorder {
     }
 
     @Override
-    public void record(EntityStep step, EntityStep.Result result, long nanos, int bytes, int weight) {
+    public void record(EntityStep step, EntityStep.Result result, long durationNanos, int sizeBytes, int sampleWeight) {
         Series series = new Series(step.kind(), step.entityType(), step.requestName(), result);
         SeriesMeters existing = meters.get(series);
-        (existing == null ? meters.computeIfAbsent(series, SeriesMeters::new) : existing).record(nanos, bytes, weight);
+        (existing == null ? meters.computeIfAbsent(series, SeriesMeters::new) : existing)
+                .record(durationNanos, sizeBytes, sampleWeight);
     }
 
     private static String describe(EntityStep.Kind kind) {
@@ -91,11 +92,11 @@ final class StepMeters implements StepRecorder {
                     .register(registry);
         }
 
-        void record(long nanos, int bytes, int weight) {
-            count.increment(weight);
-            timer.record(nanos, TimeUnit.NANOSECONDS);
-            if (bytes != NO_SIZE) {
-                getOrCreateSizeSummary().record(bytes);
+        void record(long durationNanos, int sizeBytes, int sampleWeight) {
+            count.increment(sampleWeight);
+            timer.record(durationNanos, TimeUnit.NANOSECONDS);
+            if (sizeBytes != NO_SIZE) {
+                getOrCreateSizeSummary().record(sizeBytes);
             }
         }
 

@@ -214,7 +214,10 @@ class MusterTracingTest {
                 .noneMatch(path -> path.endsWith("handle Purse.Add"));
     }
 
-    /** The reminder is set anew, ever later, until the node has stopped before it came. */
+    /**
+     * Returns the span paths of a trace whose reminder fires after a restart. Doubles the delay and retries until the
+     * node has restarted before the reminder is due.
+     */
     private static Iterable<String> remindedAfterRestart(Node.Builder builder) {
         for (long millis = 4000; ; millis *= 2) {
             Purse.AddLater later = new Purse.AddLater(millis);
@@ -262,7 +265,7 @@ class MusterTracingTest {
         }
     }
 
-    /** One that no other test uses, in the memory of a node, as {@code here} reaches it. */
+    /** Returns a reference, obtained from {@code here}, to a new purse that is active on {@code owner}. */
     private static EntityRef<Purse> purseOf(Node owner) {
         while (true) {
             EntityRef<Purse> purse = here.entity(Purse.class, "purse-" + IDS.incrementAndGet());

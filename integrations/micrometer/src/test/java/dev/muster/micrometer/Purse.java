@@ -5,7 +5,7 @@ import dev.muster.sharding.Request;
 import java.time.Duration;
 import java.util.List;
 
-/** Does each thing that can be timed or traced. */
+/** An entity that performs every operation that can be timed or traced. */
 final class Purse extends EventSourcedEntity<Purse, Long, Purse.Changed> {
     sealed interface Command<R> extends Request<Purse, R> {}
 
@@ -13,7 +13,7 @@ final class Purse extends EventSourcedEntity<Purse, Long, Purse.Changed> {
 
     record Get() implements Command<Long> {}
 
-    /** A list may be changed, so it is encoded on its own node, too. */
+    /** A list may be mutable, so this request is encoded even when it stays on one node. */
     record Echo(List<String> words) implements Command<List<String>> {}
 
     record Pay(String to) implements Command<Void> {}

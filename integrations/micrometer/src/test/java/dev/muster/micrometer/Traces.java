@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** OpenTelemetry's SDK behind Micrometer, as Spring Boot sets it up, with the spans in memory. */
+/** The OpenTelemetry SDK behind Micrometer, configured as Spring Boot does it, with an in-memory span exporter. */
 final class Traces {
     private final InMemorySpanExporter exporter = InMemorySpanExporter.create();
     private final ObservationRegistry registry = ObservationRegistry.create();
@@ -48,7 +48,7 @@ final class Traces {
         return registry;
     }
 
-    /** Runs code in a new trace, whose first span is called root, and returns the id of the trace. */
+    /** Runs code in a new trace whose first span is named "root", and returns the trace id. */
     String begin(Runnable code) {
         return Observation.createNotStarted("root", registry).observe(() -> {
             code.run();
@@ -64,7 +64,7 @@ final class Traces {
         return all().stream().filter(span -> span.getTraceId().equals(trace)).toList();
     }
 
-    /** Each span that has ended, with all those above it. */
+    /** Returns the path of each finished span: the names of its ancestors, followed by its own. */
     List<String> paths(String trace) {
         Map<String, SpanData> byId =
                 of(trace).stream().collect(Collectors.toMap(SpanData::getSpanId, Function.identity()));

@@ -19,8 +19,8 @@ import org.springframework.core.Ordered;
  * {@code Tracer}.
  */
 @AutoConfiguration(after = MusterAutoConfiguration.class)
-// Runs last, because the auto-configurations that define those beans have different names in different Spring Boot
-// versions.
+// Runs last so that the MeterRegistry and Tracer beans are already defined. Their auto-configurations cannot be listed,
+// because their names differ between Spring Boot versions.
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnClass(MusterMetrics.class)
 @ConditionalOnBean(Node.class)

@@ -44,7 +44,8 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
         // Use a dedicated thread, because event listeners may block or exit the process.
         CompletionStage<Void> unused = node.system()
                 .getWhenTerminated()
-                .thenRunAsync(this::onNodeTerminated, task -> new Thread(task, "muster-node-end").start());
+                .thenRunAsync(
+                        this::markLivenessBrokenUnlessClosing, task -> new Thread(task, "muster-node-end").start());
     }
 
     /**
@@ -60,7 +61,7 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
         }
     }
 
-    private void onNodeTerminated() {
+    private void markLivenessBrokenUnlessClosing() {
         if (!isClosing) {
             LOG.error(
                     "The Muster node has terminated and cannot be restarted within this process. Restart the process.");

@@ -5,7 +5,10 @@ import org.springframework.boot.autoconfigure.AutoConfigurationMetadata;
 import org.springframework.context.EnvironmentAware;
 import org.springframework.core.env.Environment;
 
-/** Spring Security is on the class path of all tests. This leaves it unconfigured, except in applications that set {@code shop.secured}. */
+/**
+ * Disables the auto-configuration of Spring Security, which is on the class path of all tests, unless the application
+ * sets {@code shop.secured}.
+ */
 final class SecurityOnRequest implements AutoConfigurationImportFilter, EnvironmentAware {
     private boolean isSecured;
 

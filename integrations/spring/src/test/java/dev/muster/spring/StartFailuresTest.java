@@ -150,7 +150,7 @@ class StartFailuresTest {
         }
     }
 
-    /** A lamp needs no journal, unless it is remembered. */
+    /** A lamp needs a journal only if it is a remembered entity. */
     static class RememberedLamp {
         @Bean
         @Scope("prototype")

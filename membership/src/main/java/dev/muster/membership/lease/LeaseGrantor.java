@@ -107,7 +107,8 @@ final class LeaseGrantor {
     }
 
     /**
-     * Sends a second vote to every node that claims {@code node} as dead, now that this node has confirmed the death.
+     * Votes again on each lease renewal that reported {@code node} as dead. This node rejected those claims until it
+     * had confirmed the death itself.
      */
     void onDeathConfirmed(
             long nowNanos, NodeId node, Collection<NodeId> inheritedVictims, List<DowningOutput> outputs) {

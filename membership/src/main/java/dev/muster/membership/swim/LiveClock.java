@@ -32,7 +32,7 @@ final class LiveClock {
         stalledNanos += durationNanos;
     }
 
-    /** Returns the current reading of this clock. */
+    /** Returns the elapsed time, excluding stalls of this process and the part of each silence beyond the limit. */
     long liveTimeNanos(long nowNanos) {
         return liveNanos + Math.min(silenceNanos(nowNanos), maxSilenceNanos);
     }

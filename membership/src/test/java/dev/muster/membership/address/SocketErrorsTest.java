@@ -83,7 +83,7 @@ class SocketErrorsTest {
     public static final class Child {
         private Child() {}
 
-        @SuppressWarnings("SystemOut") // the parent reads it
+        @SuppressWarnings("SystemOut") // The parent process reads the output.
         public static void main(String[] arguments) throws IOException {
             ConnectException refused = refusal();
             System.out.println(refused.getMessage() + ", refusal=" + SocketErrors.isRefusal(refused, QUICKLY));

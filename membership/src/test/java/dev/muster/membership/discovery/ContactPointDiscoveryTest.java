@@ -102,7 +102,7 @@ class ContactPointDiscoveryTest {
         assertThat(result.warnings()).isEmpty();
     }
 
-    /** The JVM remembers answers by the spelling of the name. */
+    /** The JVM's DNS cache is keyed by the case-sensitive spelling of the name. */
     @Test
     void each_dns_lookup_uses_a_different_letter_case_to_bypass_the_jvm_cache() throws IOException {
         Set<String> remembered = new HashSet<>();

@@ -20,9 +20,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DecisionLogFormatTest {
     private static final NodeId ODD = new NodeId("fe80::1%eth 0,\n", 65_535, -1);
 
-    /** A decision about the first side of {@code sketch}, as that judges it. */
+    /** Returns the decision that {@code strategy} makes on the first side of {@code sketch}. */
     static Decision decision(String sketch, Strategy strategy) {
-        Sketch drawn = Sketch.of(sketch);
+        PartitionSketch drawn = PartitionSketch.of(sketch);
         NodeId self = drawn.sides().get(0).first();
         TreeSet<Accusation> accusations = new TreeSet<>();
         drawn.seenByFirst().unreachable().forEach(accused -> accusations.add(new Accusation(self, accused)));
@@ -93,7 +93,7 @@ class DecisionLogFormatTest {
                 .hasMessageContaining(name);
     }
 
-    /** Cut anywhere, or with any character changed: a decision, or an error that says so, and nothing else. */
+    /** Truncates the line at a random position and changes one random character. No other exception may escape. */
     @Test
     void a_corrupted_line_either_parses_or_fails_as_malformed() {
         String line = DecisionLogFormat.format(decision("{A, B:web} | {C-}", new StaticQuorum(2, "")));

@@ -3,7 +3,7 @@ package dev.muster.membership.downing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.lease.NodeUnderTest;
+import dev.muster.membership.lease.DowningHarness;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;
 import java.util.SortedMap;
@@ -12,29 +12,31 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Links that are broken between members that all others reach: A>B means that A does not reach B. */
+/** Tests downing of indirectly connected members. In the test data, {@code A>B} means that A cannot reach B. */
 class JudgementTest {
     private static Judgement judge(String members, String links, String suspects, String gone) {
-        Census census = Sketch.of(members).census();
+        Census census = PartitionSketch.of(members).census();
         SortedMap<NodeId, Status> statuses = new TreeMap<>();
         census.present().forEach(node -> statuses.put(node, Status.ALIVE));
-        suspects.chars().forEach(name -> statuses.put(Sketch.node(String.valueOf((char) name)), Status.SUSPECT));
-        gone.chars().forEach(name -> statuses.put(Sketch.node(String.valueOf((char) name)), Status.UNREACHABLE));
+        suspects.chars()
+                .forEach(name -> statuses.put(PartitionSketch.node(String.valueOf((char) name)), Status.SUSPECT));
+        gone.chars()
+                .forEach(name -> statuses.put(PartitionSketch.node(String.valueOf((char) name)), Status.UNREACHABLE));
         Picture picture = new Picture(
-                census, NodeUnderTest.links(links.split(" ", -1)), census.present(), statuses, Isolation.CONNECTED);
+                census, DowningHarness.links(links.split(" ", -1)), census.present(), statuses, Isolation.CONNECTED);
         return Judgement.of(picture, new KeepMajority(""));
     }
 
     @ParameterizedTest(name = "{0} with {1} => downs {2}")
     @CsvSource({
-        // a sick node that reaches nobody, or is reached by nobody
+        // One faulty node cannot reach other members, or they cannot reach it.
         "'{A, B, C, D, E}',  C>A C>B C>D C>E,     C",
         "'{A, B, C, D, E}',  A>C B>C D>C E>C,     C",
         "'{A, B, C, D, E}',  A>C C>D,             C",
-        // one link: who accuses and is not accused, then the youngest
+        // For a single broken link, prefer the member that only reports, then the youngest.
         "'{A, B, C}',        B>C,                 B",
         "'{A, B, C}',        B>C C>B,             C",
-        // who leaves anyway
+        // Prefer a member that is leaving anyway.
         "'{A, B-, C, D}',    C>B,                 B",
         "'{A, B-, C, D, E}', B>C C>D,             'B, C'",
     })
@@ -42,7 +44,7 @@ class JudgementTest {
         Judgement judgement = judge(members, links, "", "");
 
         assertThat(judgement.verdict()).isEqualTo(Verdict.DOWN_UNREACHABLE);
-        assertThat(Sketch.names(judgement.victims())).isEqualTo(victims);
+        assertThat(PartitionSketch.names(judgement.victims())).isEqualTo(victims);
     }
 
     @Test
@@ -56,13 +58,14 @@ class JudgementTest {
 
     @Test
     void downs_an_unreachable_member_and_one_end_of_a_separate_broken_link() {
-        assertThat(Sketch.names(judge("{A, B, C, D, E}", "A>E B>E C>D", "", "E").victims()))
+        assertThat(PartitionSketch.names(
+                        judge("{A, B, C, D, E}", "A>E B>E C>D", "", "E").victims()))
                 .isEqualTo("C, E");
     }
 
     @Test
     void downs_the_end_of_a_broken_link_that_swim_suspects() {
-        assertThat(Sketch.names(judge("{A, B, C, D}", "A>B", "B", "").victims()))
+        assertThat(PartitionSketch.names(judge("{A, B, C, D}", "A>B", "B", "").victims()))
                 .isEqualTo("B");
     }
 

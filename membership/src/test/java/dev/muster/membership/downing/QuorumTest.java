@@ -10,16 +10,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What the lease and the claims rest on, over all clusters of up to four members and all that two of them can see at one time. */
+/**
+ * Checks quorum intersection, on which leases and claims depend, for all clusters of up to four members and all pairs
+ * of views that can exist at the same time.
+ */
 @Tag("slow")
 class QuorumTest {
     private static final int MEMBERS = 4;
     private static final int ALL = (1 << MEMBERS) - 1;
 
-    private final Views views = new Views(MEMBERS);
+    private final ConcurrentViews views = new ConcurrentViews(MEMBERS);
     private final int[] quorums = new int[views.count()];
 
-    /** A strategy, and who has the role. */
+    /** Returns pairs of a strategy and the bit mask of the members that have its role. */
     static Stream<Arguments> strategies() {
         return Stream.of(
                 Arguments.of(new KeepMajority(""), ALL),
@@ -54,7 +57,10 @@ class QuorumTest {
         }
     }
 
-    /** The sides, as bits of the result, that are a quorum in one of {@code seen} for a member other than {@code leader}. */
+    /**
+     * Returns a bit set of the sides that are a quorum, in any of the views {@code seen}, for a member other than
+     * {@code leader}.
+     */
     private int quorums(Strategy strategy, int roles, int[] seen, int leader) {
         int all = 0;
         for (int view : seen) {

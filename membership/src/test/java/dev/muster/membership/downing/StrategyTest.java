@@ -9,12 +9,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who goes when each side of a split decides for itself. {@link Sketch} explains the marks. */
+/**
+ * Tests which members are downed when each side of a partition decides independently. {@link PartitionSketch} explains
+ * the notation.
+ */
 class StrategyTest {
     private static void check(Strategy strategy, String row) {
         String[] parts = row.split(" => ", 2);
 
-        assertThat(Sketch.of(parts[0]).outcome(strategy)).isEqualTo(parts[1]);
+        assertThat(PartitionSketch.of(parts[0]).outcome(strategy)).isEqualTo(parts[1]);
     }
 
     @ParameterizedTest(name = "{0}")
@@ -28,28 +31,29 @@ class StrategyTest {
                 "{A} | {B} | {C} => downs everybody",
                 "{A, B} | {C} | {D} => downs C, D",
                 "{C, D} | {A} | {B} => downs everybody",
-                // who joins may be up on the other side, but helps nobody on this one
+                // A joining member counts for the other side, where it may already be up, but never for the local side.
                 "{A, B} | {C+} => downs C",
                 "{A, B} | {C+, D+} => downs C, D",
                 "{C, D} | {A+, B~} => downs everybody",
                 "{A, B} | {C+, D+, E~} => downs everybody",
                 "{A, C+, D+} | {B, E} => downs everybody",
                 "{A, B, C+} | {D} => downs D",
-                // the first member alone makes others up
+                // While the founder is the only member that is up, no other node can move members to up.
                 "{B} | {A+} => downs A",
                 "{C} | {A+, B~} => downs A, B",
                 "{B-} | {A+} => downs everybody",
-                // who leaves may have left on the other side
+                // A leaving member may already have left in the view of the other side.
                 "{A, B, C-} | {D, E} => downs D, E",
                 "{B, C, D-} | {A, E} => downs everybody",
                 "{A-, B, C} | {D} => downs D",
                 "{A, B} | {C-, D-} => downs C, D",
                 "{A-} | {B} => downs everybody",
-                // who exits has left
+                // An exiting member is not counted.
                 "{A, B!} | {C, D} => downs A",
                 "{A, B!, C!} | {D} => downs D",
                 "{A, B} | {C!, D} => downs D",
-                // who is down may not have heard of it, and helps the other side until it is removed
+                // A downed member may not have learned of its downing, so it counts for the other side until it is
+                // removed.
                 "{A, Bx} | {C} => downs everybody",
                 "{A, B, Cx} | {D} => downs D",
                 "{B, C, Ax} | {D} => downs everybody",
@@ -79,7 +83,7 @@ class StrategyTest {
                 "{A} | {B, C} => downs A",
                 "{A} | {B} => downs everybody",
                 "{A} | {B} | {C} => downs everybody",
-                // three are the most with which two are a quorum
+                // Two members are a safe quorum only in a cluster of at most three.
                 "{A, B} | {C, D} => downs everybody",
                 "{A, B, C} | {D} => downs everybody",
                 "{A, B} | {C, D+} => downs C, D",
@@ -110,7 +114,7 @@ class StrategyTest {
             strings = {
                 "{A, B} | {C, D, E} => downs C, D, E",
                 "{A, B, C} | {*D, E} => downs A, B, C",
-                // the oldest goes if it is alone, so that its crash does not end the cluster
+                // The oldest member is downed if it is alone, so that its crash does not take down the cluster.
                 "{A} | {B, C} => downs A",
                 "{A} | {B, C, D} => downs A",
                 "{A} | {B} => downs B",
@@ -118,7 +122,7 @@ class StrategyTest {
                 "{A, B+} | {C, D} => downs everybody",
                 "{A} | {B, C+} => downs everybody",
                 "{A, B-} | {C, D} => downs everybody",
-                // when the oldest leaves, the next one may be the oldest for others
+                // While the oldest member is leaving, other nodes may already treat the next one as the oldest.
                 "{A-, B, C} | {D, E} => downs D, E",
                 "{A-, C, D} | {B, E} => downs everybody",
                 "{A!, B, C} | {D, E} => downs D, E",
@@ -189,7 +193,7 @@ class StrategyTest {
             })
     void lease_majority_lets_the_smaller_side_wait(String row) {
         String[] parts = row.split(" => ", 2);
-        Sketch sketch = Sketch.of(parts[0]);
+        PartitionSketch sketch = PartitionSketch.of(parts[0]);
         String role = row.contains("web") ? "web" : "";
         LeaseMajority strategy = new LeaseMajority(role, Duration.ofSeconds(2), Duration.ofSeconds(40));
 
@@ -199,15 +203,15 @@ class StrategyTest {
         assertThat(sketch.sides().stream()
                         .filter(side ->
                                 strategy.acquireDelay(sketch.seenBy(side)).equals(Duration.ofSeconds(2)))
-                        .map(Sketch::names)
+                        .map(PartitionSketch::names)
                         .collect(Collectors.joining(" | ")))
                 .isEqualTo(parts[1]);
     }
 
     @Test
     void the_whole_cluster_is_always_a_quorum_but_one_member_of_an_exiting_cluster_is_not() {
-        Sketch whole = Sketch.of("{A-, B-} | {C!}");
-        Sketch exiting = Sketch.of("{A!} | {B!}");
+        PartitionSketch whole = PartitionSketch.of("{A-, B-} | {C!}");
+        PartitionSketch exiting = PartitionSketch.of("{A!} | {B!}");
 
         assertThat(new DownAll().holds(whole.census(), whole.sides().get(0))).isFalse();
         assertThat(new DownAll().holds(exiting.census(), exiting.sides().get(0)))

@@ -17,10 +17,13 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** One node, A, with contact points A, B, C from a name, of which two are needed; T is 4 s, an attempt lasts 1 s. */
+/**
+ * Tests node A with the DNS contact points A, B and C, of which two are required. The confirmation timeout is 4 s, and
+ * an attempt lasts 1 s.
+ */
 class FormationProtocolTest {
     private static final long MILLIS = 1_000_000L;
-    private static final long START = Long.MAX_VALUE - 3_000 * MILLIS; // the clock overflows on the way
+    private static final long START = Long.MAX_VALUE - 3_000 * MILLIS; // The clock overflows during the test.
     private static final NodeId A = new NodeId("a", 1, 11);
     private static final NodeId B = new NodeId("b", 1, 22);
     private static final NodeId C = new NodeId("c", 1, 33);
@@ -150,7 +153,7 @@ class FormationProtocolTest {
         long attempt = asked();
         receive(B, new FormationMessage.Vote(attempt, FormationMessage.Maturity.MATURE));
 
-        millis += 4_000; // no tick in between
+        millis += 4_000; // Advance the clock without a tick.
         members(2);
 
         assertThat(kinds()).contains("Dissolve");
@@ -472,7 +475,7 @@ class FormationProtocolTest {
         return (Class<? extends FormationMessage>[]) permitted;
     }
 
-    /** Lets A ask B and C, and gives the attempt. */
+    /** Advances until A requests votes from B and C, and returns the attempt ID. */
     private long asked() {
         discovered(A, B, C);
         peers(B, UNFORMED, C, UNFORMED);
@@ -528,7 +531,7 @@ class FormationProtocolTest {
         outputs.addAll(node.onMembersChanged(now(), present));
     }
 
-    /** Ticks every millisecond in the last ten seconds, and every second before. */
+    /** Advances the clock, ticking once per second and then once per millisecond for the last ten seconds. */
     private void advance(long forMillis) {
         for (long left = forMillis; left > 0; ) {
             long step = left > 10_000 ? 1_000 : 1;
@@ -552,7 +555,7 @@ class FormationProtocolTest {
         return kinds;
     }
 
-    /** To whom messages of that kind went, in upper case. */
+    /** Returns the recipients of the messages of type {@code kind}, as uppercase host names. */
     private List<String> sent(Class<? extends FormationMessage> kind) {
         List<String> receivers = new ArrayList<>();
         for (FormationOutput output : outputs) {

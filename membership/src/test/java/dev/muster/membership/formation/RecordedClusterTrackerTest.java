@@ -35,7 +35,10 @@ class RecordedClusterTrackerTest {
         assertThat(knowing(another).quorumSize(3)).isEqualTo(3);
     }
 
-    /** An earlier run may still be seen at the address of a voter that is new: that is no sign that the new one has ended. */
+    /**
+     * An earlier node may still be visible at the address of a newly recorded voter. That does not prove that the new
+     * voter has stopped.
+     */
     @Test
     void the_wait_for_lease_expiry_restarts_with_each_record_revision() {
         NodeId earlier = new NodeId("b", 1, 9);

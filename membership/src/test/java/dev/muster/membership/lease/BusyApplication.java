@@ -5,11 +5,13 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import org.apache.pekko.actor.ActorSystem;
 
-/** An application that blocks every thread that Pekko has for it, also those that are there to be blocked, until it is closed. */
+/**
+ * Simulates an application that blocks all threads of Pekko's default and blocking I/O dispatchers until it is closed.
+ */
 final class BusyApplication implements AutoCloseable {
     private static final List<String> DISPATCHERS =
             List.of("pekko.actor.default-dispatcher", "pekko.actor.default-blocking-io-dispatcher");
-    /** More than any of them has. */
+    /** Exceeds the thread count of either dispatcher. */
     private static final int TASKS = 100;
 
     private final CountDownLatch end = new CountDownLatch(1);

@@ -19,9 +19,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Time runs while applications block: whatever of ours must happen then waits for none of their threads. */
+/** Checks that Muster's time-critical work does not depend on threads that an application can block. */
 class BusyApplicationTest {
-    /** Nobody is downed for being silent, so whoever goes was found dead. */
+    /**
+     * The long stability period prevents downing for unreachability, so a removed member must have been proven dead.
+     */
     private static final String ON_PROOF = PlainNodes.ADOPTED
             + "pekko.cluster.downing-provider-class = \"" + MusterDowning.class.getName() + "\"\n"
             + "muster.downing.local.stable-after = 10 min\n";

@@ -98,7 +98,7 @@ class DowningConfigTest {
                 .resolve();
     }
 
-    /** For nodes on one machine. */
+    /** Returns the expected settings of the {@code local} profile. */
     private static DowningSettings local() {
         return new DowningSettings(
                 new KeepMajority(""),
@@ -108,7 +108,7 @@ class DowningConfigTest {
                 Duration.ofSeconds(5));
     }
 
-    /** For nodes far apart. */
+    /** Returns the expected settings of the {@code wan} profile. */
     private static DowningSettings wan() {
         return new DowningSettings(
                 new KeepMajority(""),

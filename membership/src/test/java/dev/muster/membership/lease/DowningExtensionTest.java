@@ -17,7 +17,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Nothing that others do with what they are told holds up the thread that tells it, which renews the lease. */
+/** Checks that listeners and callbacks cannot block the publishing thread, which also renews the lease. */
 class DowningExtensionTest {
     private final PlainNodes nodes = new PlainNodes();
     private final DowningExtension downing = DowningExtension.get(nodes.start(""));
@@ -99,18 +99,18 @@ class DowningExtensionTest {
                         .contains(SwimExtension.BLOCKING_DISPATCHER));
     }
 
-    /** Of a node that needs a lease. */
+    /** Starts a node that requires a lease and returns its extension. */
     private DowningExtension leased() {
         return DowningExtension.get(
                 nodes.start("pekko.cluster.downing-provider-class = \"" + MusterDowning.class.getName() + "\""));
     }
 
-    /** The thread that runs what is attached to {@code stage}. */
+    /** Returns the thread that runs the callbacks of {@code stage}. */
     private static CompletableFuture<Thread> onwards(CompletionStage<Void> stage) {
         return stage.thenApply(done -> Thread.currentThread()).toCompletableFuture();
     }
 
-    /** Not for ever, so that a test fails that waits here itself. */
+    /** Waits with a timeout, so that a test fails instead of hanging if this runs on the test thread. */
     private void awaitRelease() {
         try {
             released.await(1, TimeUnit.MINUTES);

@@ -1,24 +1,24 @@
 package dev.muster.membership.lease;
 
+import static dev.muster.membership.lease.DowningHarness.A;
+import static dev.muster.membership.lease.DowningHarness.B;
+import static dev.muster.membership.lease.DowningHarness.C;
+import static dev.muster.membership.lease.DowningHarness.D;
+import static dev.muster.membership.lease.DowningHarness.E;
+import static dev.muster.membership.lease.DowningHarness.at;
+import static dev.muster.membership.lease.DowningHarness.claim;
+import static dev.muster.membership.lease.DowningHarness.downs;
+import static dev.muster.membership.lease.DowningHarness.only;
+import static dev.muster.membership.lease.DowningHarness.renewal;
 import static dev.muster.membership.lease.LeaseMessage.Grant.DENIED;
 import static dev.muster.membership.lease.LeaseMessage.Grant.GRANTED;
-import static dev.muster.membership.lease.NodeUnderTest.A;
-import static dev.muster.membership.lease.NodeUnderTest.B;
-import static dev.muster.membership.lease.NodeUnderTest.C;
-import static dev.muster.membership.lease.NodeUnderTest.D;
-import static dev.muster.membership.lease.NodeUnderTest.E;
-import static dev.muster.membership.lease.NodeUnderTest.at;
-import static dev.muster.membership.lease.NodeUnderTest.claim;
-import static dev.muster.membership.lease.NodeUnderTest.downs;
-import static dev.muster.membership.lease.NodeUnderTest.only;
-import static dev.muster.membership.lease.NodeUnderTest.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.LeaseMajority;
-import dev.muster.membership.downing.Sketch;
+import dev.muster.membership.downing.PartitionSketch;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
@@ -29,11 +29,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** One node, A, and what it says to B, C, D and E. */
+/** Tests the outputs of one node, usually A, with the simulated peers B, C, D and E. */
 class DowningStateMachineTest {
-    private final NodeUnderTest node = new NodeUnderTest();
+    private final DowningHarness node = new DowningHarness();
 
-    private static NodeUnderTest among(NodeUnderTest node, String sketch, NodeId... voting) {
+    private static DowningHarness among(DowningHarness node, String sketch, NodeId... voting) {
         node.voting.addAll(List.of(voting));
         node.look(sketch);
         node.run(2_000);
@@ -167,7 +167,7 @@ class DowningStateMachineTest {
     }
 
     private static SortedSet<NodeId> companions(NodeId self, String sketch) {
-        NodeUnderTest each = new NodeUnderTest(self, new KeepMajority(""));
+        DowningHarness each = new DowningHarness(self, new KeepMajority(""));
         each.look(sketch);
         return each.downing.livenessConnectionTargets();
     }
@@ -272,7 +272,7 @@ class DowningStateMachineTest {
     void downing_waits_a_full_lease_after_the_voters_change() {
         among(node, "{A, B, C, D, E}", B, C, D);
         node.run(3_000);
-        node.voting.add(Sketch.node("F"));
+        node.voting.add(PartitionSketch.node("F"));
         node.look("{A, B, C, D, F} | {E}");
 
         assertThat(downs(node.run(3_400))).isEmpty();
@@ -417,7 +417,7 @@ class DowningStateMachineTest {
 
     @Test
     void a_node_without_a_lease_downs_itself_when_the_joint_quorum_becomes_impossible() {
-        NodeUnderTest second = among(new NodeUnderTest(B, new KeepMajority("")), "{A, B}", A);
+        DowningHarness second = among(new DowningHarness(B, new KeepMajority("")), "{A, B}", A);
         second.voting.clear();
         second.run(3_000);
 
@@ -471,7 +471,7 @@ class DowningStateMachineTest {
 
     @Test
     void members_that_died_while_the_node_had_a_lease_are_exempt_from_the_joint_quorum() {
-        NodeUnderTest second = among(new NodeUnderTest(B, new KeepMajority("")), "{A, B}", A);
+        DowningHarness second = among(new DowningHarness(B, new KeepMajority("")), "{A, B}", A);
         second.voting.clear();
         second.ended(A);
         second.run(3_000);
@@ -498,7 +498,7 @@ class DowningStateMachineTest {
 
     @Test
     void the_next_member_takes_its_turn_when_the_first_does_not_act() {
-        NodeUnderTest second = among(new NodeUnderTest(B, new KeepMajority("")), "{A, B, C}", A);
+        DowningHarness second = among(new DowningHarness(B, new KeepMajority("")), "{A, B, C}", A);
         second.run(3_000);
         second.look("{A, B} | {C}");
 
@@ -509,7 +509,7 @@ class DowningStateMachineTest {
     @Test
     void lease_majority_downs_no_member_without_the_external_lease() {
         LeaseMajority strategy = new LeaseMajority("", Duration.ofSeconds(2), Duration.ofSeconds(40));
-        NodeUnderTest grantor = among(new NodeUnderTest(A, strategy), "{A, B, C}");
+        DowningHarness grantor = among(new DowningHarness(A, strategy), "{A, B, C}");
         grantor.run(3_000);
         grantor.look("{A} | {B, C}");
 
@@ -522,7 +522,7 @@ class DowningStateMachineTest {
     @Test
     void a_side_that_is_denied_the_external_lease_downs_all_its_members() {
         LeaseMajority strategy = new LeaseMajority("", Duration.ZERO, Duration.ZERO);
-        NodeUnderTest grantor = among(new NodeUnderTest(A, strategy), "{A, B, C}");
+        DowningHarness grantor = among(new DowningHarness(A, strategy), "{A, B, C}");
         grantor.look("{A, B} | {C}");
 
         List<DowningOutput> outputs = grantor.downing.onExternalLeaseDenied(at(2_000));

@@ -5,22 +5,22 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.serialization.JSerializer;
 
 /**
- * A big message of a user that the receiving node cannot read until the test lets it: so the stream that carries it stands
- * still, and what is behind it queues up to the sender.
+ * A large user message whose deserialization blocks until the test releases it. This stalls the stream that carries it,
+ * so later messages queue up at the sender.
  *
- * @param readable when it may be read
+ * @param readable the latch that unblocks deserialization
  */
 public record HeldUp(CountDownLatch readable) {
     static final int BYTES = 100_000;
     private static volatile CountDownLatch latch = new CountDownLatch(0);
 
-    /** A fresh one, which holds up the stream until it is counted down. */
+    /** Creates a message that blocks the stream until its latch is counted down. */
     public static HeldUp untilReleased() {
         latch = new CountDownLatch(1);
         return new HeldUp(latch);
     }
 
-    /** Both nodes are in one JVM, so the bytes need not say which latch it is. */
+    /** Both nodes run in one JVM and share a static latch, so the bytes need not identify it. */
     public static final class Serializer extends JSerializer {
         @Override
         public int identifier() {

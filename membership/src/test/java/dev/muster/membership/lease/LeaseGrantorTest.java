@@ -1,18 +1,18 @@
 package dev.muster.membership.lease;
 
+import static dev.muster.membership.lease.DowningHarness.A;
+import static dev.muster.membership.lease.DowningHarness.B;
+import static dev.muster.membership.lease.DowningHarness.C;
+import static dev.muster.membership.lease.DowningHarness.claim;
+import static dev.muster.membership.lease.DowningHarness.vote;
 import static dev.muster.membership.lease.LeaseMessage.Grant.DENIED;
 import static dev.muster.membership.lease.LeaseMessage.Grant.GRANTED;
-import static dev.muster.membership.lease.NodeUnderTest.A;
-import static dev.muster.membership.lease.NodeUnderTest.B;
-import static dev.muster.membership.lease.NodeUnderTest.C;
-import static dev.muster.membership.lease.NodeUnderTest.claim;
-import static dev.muster.membership.lease.NodeUnderTest.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Accusation;
+import dev.muster.membership.downing.PartitionSketch;
 import dev.muster.membership.downing.Picture;
-import dev.muster.membership.downing.Sketch;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
@@ -27,7 +27,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What A answers when B and C ask for leases. Times are nanoseconds; 100 after a grant the lease has certainly ended. */
+/**
+ * Tests how A responds to lease renewals from B and C. Times are in nanoseconds, and a lease has certainly expired 100
+ * ns after its grant.
+ */
 class LeaseGrantorTest {
     private final DeadMemberTracker deadMembers = new DeadMemberTracker(10);
     private final LeaseGrantor grantor = new LeaseGrantor(A, deadMembers, new RecordedVoters(A, Set.of()), 100, 0);
@@ -36,7 +39,7 @@ class LeaseGrantorTest {
     private Picture picture = Picture.EMPTY;
 
     private void look(long now, String sketch) {
-        Sketch drawn = Sketch.of(sketch);
+        PartitionSketch drawn = PartitionSketch.of(sketch);
         SortedSet<Accusation> accusations = new TreeSet<>();
         drawn.seenByFirst().unreachable().forEach(accused -> accusations.add(new Accusation(A, accused)));
         Picture next = new Picture(

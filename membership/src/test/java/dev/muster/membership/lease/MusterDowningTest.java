@@ -19,12 +19,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a plain Pekko application gets by the setting that names {@link MusterDowning}. */
+/** Tests a plain Pekko application that configures {@link MusterDowning} as its downing provider. */
 class MusterDowningTest {
     private static final String DOWNING =
             PlainNodes.ADOPTED + "pekko.cluster.downing-provider-class = \"" + MusterDowning.class.getName() + "\"\n";
 
-    /** Nobody is downed for being silent, so whoever goes was found dead. */
+    /**
+     * The long stability period prevents downing for unreachability, so a removed member must have been proven dead.
+     */
     private static final String PROOF_ONLY = "muster.downing.local.stable-after = 10 min\n";
 
     private final PlainNodes nodes = new PlainNodes();

@@ -14,7 +14,7 @@ class NodeFileLocksTest {
     private final NodeId node =
             new NodeId("127.0.0.1", 1, ThreadLocalRandom.current().nextLong());
 
-    /** A process that runs as a node until it is killed. */
+    /** A child process that holds a node's file lock until it is killed. */
     static final class Run {
         public static void main(String[] args) throws InterruptedException {
             NodeFileLocks.acquire(new NodeId("127.0.0.1", 1, Long.parseLong(args[0])));

@@ -1,16 +1,16 @@
 package dev.muster.membership.lease;
 
-import static dev.muster.membership.lease.NodeUnderTest.A;
-import static dev.muster.membership.lease.NodeUnderTest.B;
-import static dev.muster.membership.lease.NodeUnderTest.C;
-import static dev.muster.membership.lease.NodeUnderTest.D;
-import static dev.muster.membership.lease.NodeUnderTest.E;
+import static dev.muster.membership.lease.DowningHarness.A;
+import static dev.muster.membership.lease.DowningHarness.B;
+import static dev.muster.membership.lease.DowningHarness.C;
+import static dev.muster.membership.lease.DowningHarness.D;
+import static dev.muster.membership.lease.DowningHarness.E;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
-import dev.muster.membership.downing.Sketch;
+import dev.muster.membership.downing.PartitionSketch;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -18,13 +18,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Who counts for A, by the record that it knows and the members that it sees. */
+/** Tests which members A counts as voters, given its cluster record and its membership view. */
 class RecordedVotersTest {
     private final RecordedVoters recordedVoters = new RecordedVoters(A, Set.of());
     private Census census = Census.EMPTY;
 
     private void see(String sketch) {
-        census = Sketch.of(sketch).census();
+        census = PartitionSketch.of(sketch).census();
         recordedVoters.onViewChanged(census);
     }
 

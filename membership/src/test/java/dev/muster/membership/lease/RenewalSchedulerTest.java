@@ -1,6 +1,6 @@
 package dev.muster.membership.lease;
 
-import static dev.muster.membership.lease.NodeUnderTest.A;
+import static dev.muster.membership.lease.DowningHarness.A;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
@@ -20,12 +20,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Whom a member of a large cluster asks for its lease. */
+/** Tests which members receive a node's lease renewals in a large cluster. */
 class RenewalSchedulerTest {
     private final SortedSet<NodeId> others = new TreeSet<>();
 
-    private NodeUnderTest among(int members, Strategy strategy) {
-        NodeUnderTest node = new NodeUnderTest(A, strategy);
+    private DowningHarness among(int members, Strategy strategy) {
+        DowningHarness node = new DowningHarness(A, strategy);
         List<Voter> voters = new ArrayList<>(List.of(new Voter(A, Phase.UP, members, new TreeSet<>())));
         for (int number = 1; number < members; number++) {
             NodeId other = new NodeId("n" + (1_000 + number), 1, number);
@@ -37,12 +37,12 @@ class RenewalSchedulerTest {
         return node;
     }
 
-    private NodeUnderTest among(int members) {
+    private DowningHarness among(int members) {
         return among(members, new KeepMajority(""));
     }
 
     private static List<NodeId> asked(List<DowningOutput> outputs) {
-        return NodeUnderTest.only(DowningOutput.Send.class, outputs).stream()
+        return DowningHarness.only(DowningOutput.Send.class, outputs).stream()
                 .filter(send -> send.message() instanceof LeaseMessage.Renew)
                 .map(DowningOutput.Send::to)
                 .toList();
@@ -52,7 +52,7 @@ class RenewalSchedulerTest {
     @Tag("slow")
     @CsvSource({"32, 31", "33, 18", "100, 56", "1000, 551"})
     void above_32_members_a_renewal_goes_to_an_alternating_quorum_plus_a_margin(int members, int some) {
-        NodeUnderTest node = among(members);
+        DowningHarness node = among(members);
 
         List<NodeId> first = asked(node.run(500));
         List<NodeId> second = asked(node.run(500));
@@ -64,7 +64,7 @@ class RenewalSchedulerTest {
 
     @Test
     void a_renewal_without_a_quorum_goes_to_the_rest_once_and_keeps_its_send_time() {
-        NodeUnderTest node = among(40);
+        DowningHarness node = among(40);
         node.voting.clear();
         SortedSet<NodeId> first = new TreeSet<>(asked(node.run(500)));
         first.stream().limit(10).forEach(voter -> node.votes(voter, 2, LeaseMessage.Grant.GRANTED));
@@ -74,12 +74,12 @@ class RenewalSchedulerTest {
         List<DowningOutput> outputs = node.run(300);
 
         assertThat(asked(outputs)).containsExactlyElementsOf(Split.without(others, first));
-        assertThat(outputs).contains(new DowningOutput.LeaseExpiryChanged(NodeUnderTest.at(3_500)));
+        assertThat(outputs).contains(new DowningOutput.LeaseExpiryChanged(DowningHarness.at(3_500)));
     }
 
     @Test
     void the_first_renewal_after_a_pause_goes_to_all_members() {
-        NodeUnderTest node = among(40);
+        DowningHarness node = among(40);
         node.voting.clear();
 
         node.sleep(2_800);
@@ -89,7 +89,7 @@ class RenewalSchedulerTest {
 
     @Test
     void every_renewal_with_a_claim_goes_to_all_members() {
-        NodeUnderTest node = among(40);
+        DowningHarness node = among(40);
 
         assertThat(asked(node.ended(others.last()))).containsAll(others.headSet(others.last()));
         assertThat(asked(node.run(500))).hasSize(38);
@@ -97,7 +97,7 @@ class RenewalSchedulerTest {
 
     @Test
     void a_renewal_goes_to_all_members_if_the_selection_is_not_a_quorum() {
-        NodeUnderTest node = among(40, new DownAll());
+        DowningHarness node = among(40, new DownAll());
 
         assertThat(asked(node.run(500))).hasSize(39);
     }

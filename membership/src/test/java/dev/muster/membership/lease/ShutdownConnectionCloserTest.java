@@ -22,7 +22,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Hosts that accept connections, say nothing and never close, as a host behind a cut: some of Artery's streams then wait for ever. */
+/**
+ * Uses peers that accept connections but never respond or close them, like a host behind a partition. Some of Artery's
+ * streams would then wait forever.
+ */
 @Tag("slow")
 class ShutdownConnectionCloserTest {
     private static final int SYSTEMS = 24;
@@ -65,7 +68,7 @@ class ShutdownConnectionCloserTest {
                     accepted.add(server.accept());
                 }
             } catch (IOException closed) {
-                // The test is over.
+                // The server socket was closed at the end of the test.
             }
         });
         thread.setDaemon(true);

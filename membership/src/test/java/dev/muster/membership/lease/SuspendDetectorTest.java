@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class SuspendDetectorTest {
-    private static final long START = Long.MAX_VALUE - 1_000_000_000L; // the clock overflows on the way
+    private static final long START = Long.MAX_VALUE - 1_000_000_000L; // The clock overflows during the test.
     private static final long WALL = 1_800_000_000_000L;
 
     private final SuspendDetector detector = new SuspendDetector(START, WALL);
 
-    /** What it says when both clocks are read at once, so long after the start. */
+    /** Runs the detector with simultaneous readings of both clocks, given in milliseconds since the start. */
     private boolean look(long monotonicMillis, long wallMillis) {
         return detector.wasSuspended(at(monotonicMillis), WALL + wallMillis, at(monotonicMillis));
     }

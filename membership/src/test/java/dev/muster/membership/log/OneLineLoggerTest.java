@@ -16,7 +16,7 @@ class OneLineLoggerTest {
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>() {
         @Override
         protected void append(ILoggingEvent line) {
-            line.getCallerData(); // known only now
+            line.getCallerData(); // Caller data is computed lazily from the stack, so capture it now.
             super.append(line);
         }
     };

@@ -3,10 +3,12 @@ package dev.muster.membership.phi;
 import java.util.random.RandomGenerator;
 
 /**
- * Arrivals of heartbeats over a wide area, made to resemble the week between Switzerland and Japan of Hayashibara et al.
- * (SRDS 2004), section 5: one each 100 ms, a round trip of 283.3 ms with a deviation of 27.3 ms, and 0.4 % loss, of which
- * a quarter in 814 bursts a week, the longest of 1 093. A one-way delay is log-normal and keeps nine tenths of the one
- * before, as queues do.
+ * Generates heartbeat arrival times that resemble the week-long trace between Switzerland and Japan in Hayashibara et
+ * al. (SRDS 2004), section 5.
+ *
+ * <p>That trace has one heartbeat every 100 ms, a round trip of 283.3 ms with a standard deviation of 27.3 ms, and 0.4%
+ * loss. A quarter of the loss occurs in 814 bursts, the longest of 1,093 heartbeats. Here, one-way delays are
+ * log-normal, with a correlation of 0.9 between consecutive delays to model queuing.
  */
 final class HeartbeatTrace {
     static final long INTERVAL_NANOS = 100_000_000;
@@ -31,7 +33,7 @@ final class HeartbeatTrace {
         this.delay = random.nextGaussian();
     }
 
-    /** When the next heartbeat arrives that is neither lost nor overtaken by a later one. */
+    /** Returns the arrival time of the next heartbeat that is neither lost nor out of order. */
     long nextArrivalNanos() {
         while (true) {
             sentNanos += INTERVAL_NANOS;

@@ -12,23 +12,24 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the detectors make of a trace in which nothing ever fails, so that every suspicion is a mistake. Of 400 000
- * heartbeats, 11 hours, from seed 1, with a window of 1 000 unless told otherwise:
+ * Runs the failure detectors on a trace without failures, so that every suspicion is a false positive (a mistake). The
+ * table covers 400,000 heartbeats (11 hours) with seed 1 and, unless noted, a window of 1,000.
  *
  * <pre>
  * level                                      1       2       4       8      10      12      16
  * mistakes/s, published                    .09     .05    .033    .022   .0125   .0036    .001
  * mistakes/s, here                         .62    .071    .030    .029    .029    .028    .025
- * median silence until then, ms            114     125     139     158     166     173     185
+ * median detection time, ms                114     125     139     158     166     173     185
  * mistakes/s, window of 20                1.14    .226    .043    .029    .029    .028    .027
  * mistakes/s, acceptable pause 300 ms   .00045  .00042  .00042  .00042  .00042  .00042  .00042
- * median silence until then, ms            415     424     439     460     466     475     487
+ * median detection time, ms                415     424     439     460     466     475     487
  * mistakes/heartbeat, bounded level      .0031   .0024 .000035 .000018 .000013 .000008 .000005
  * </pre>
  *
- * <p>The plateau from 4 on is the lost packets, as in the paper; ours lasts beyond 8 because the delays of the synthetic
- * trace have a lighter tail. The acceptable pause leaves only the bursts. The bounded level means what it says up to 4,
- * two bursts of questions; beyond, losses that outlast the retransmission timeout are what is left.
+ * <p>As in the paper, lost packets cause the plateau that starts at level 4. Here it extends beyond 8 because the
+ * delays of the synthetic trace have a lighter tail. With the acceptable pause, only loss bursts cause mistakes. The
+ * bounded level is calibrated up to 4, which corresponds to two bursts of pings. Above that, the remaining mistakes
+ * come from losses that outlast the retransmission timeout.
  */
 class HeartbeatTraceTest {
     private static final double[] LEVELS = {1, 2, 4, 8, 10, 12, 16};
@@ -100,7 +101,9 @@ class HeartbeatTraceTest {
         assertThat(bounded.mistakesPerHeartbeat(3)).isBetween(1e-6, 1e-4);
     }
 
-    /** As in the paper: no pause, every interval a sample, and a deviation as small as it comes. */
+    /**
+     * Returns the paper's settings: no acceptable pause, every interval sampled, and a negligible minimum deviation.
+     */
     private static AccrualSettings withoutPause(int window) {
         return new AccrualSettings(window, Duration.ofNanos(1_000), Duration.ZERO, Duration.ofMillis(100), 1e12);
     }
@@ -120,7 +123,7 @@ class HeartbeatTraceTest {
         return outcome;
     }
 
-    /** Each heartbeat is the answer to a question asked when the one before it arrived, or should have. */
+    /** Treats each heartbeat as the ack of a ping that was sent when the previous heartbeat arrived or was due. */
     private static Outcome followWithQuestions() {
         HeartbeatTrace trace = new HeartbeatTrace(new SplittableRandom(1));
         RoundTripEstimator roundTrips = new RoundTripEstimator();
@@ -188,7 +191,7 @@ class HeartbeatTraceTest {
             return (double) mistakes[index] / BEATS;
         }
 
-        /** The median. */
+        /** Returns the median detection time. */
         long silenceMillis(int index) {
             long[] sorted = Arrays.copyOf(silencesMillis[index], silences);
             Arrays.sort(sorted);

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Expected values: -log10(erfc(z / sqrt 2) / 2) in 50-digit arithmetic. */
+/** The expected values are -log10(erfc(z / sqrt 2) / 2), computed with 50-digit precision. */
 class NormalTailTest {
     @ParameterizedTest(name = "{0} deviations => {1}")
     @CsvSource({

@@ -12,13 +12,13 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
-/** Packets of every kind, to be encoded. */
+/** Generates random packets of every type for codec tests. */
 final class CodecSamples {
     private static final String[] HOSTS = {"10.0.0.7", "node-3", "node-17.cluster.example.org", "größe.example", "::1"};
 
     private CodecSamples() {}
 
-    /** One message of each kind. */
+    /** Returns at least one message of each type. */
     static List<SwimMessage> messages(RandomGenerator random) {
         return List.of(
                 new SwimMessage.Ping(random.nextLong(), node(random)),
@@ -82,7 +82,7 @@ final class CodecSamples {
         return Status.fromCode(random.nextInt(Status.maxCode() + 1));
     }
 
-    /** How many bytes a fact takes in a packet. */
+    /** Returns the encoded size of a member state in bytes. */
     static int encodedBytes(MemberState memberState) {
         FrameWriter none = new FrameWriter(1);
         FrameWriter one = new FrameWriter(1);

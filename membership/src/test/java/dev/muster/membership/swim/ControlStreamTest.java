@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Nothing that users do holds up failure detection. */
+/** Checks that user traffic and blocked user threads do not delay failure detection. */
 class ControlStreamTest {
     private static final String SETTINGS = PlainNodes.ADOPTED + """
             pekko.actor.serializers.held-up = "dev.muster.membership.lease.HeldUp$Serializer"
@@ -100,7 +100,10 @@ class ControlStreamTest {
         }
     }
 
-    /** How many of so many messages find no room in the queue of the ordinary stream. Others who use it lose theirs, too. */
+    /**
+     * Sends {@code messages} copies and returns how many were dropped because the ordinary stream's queue was full.
+     * Dropped messages of other senders are not counted.
+     */
     private static int droppedOf(int messages, ActorSelection user, HeldUp message, TestKit dropped) {
         for (int sent = 0; sent < messages; sent++) {
             user.tell(message, ActorRef.noSender());
@@ -119,7 +122,10 @@ class ControlStreamTest {
         return kit.receiveOne(Duration.ofMinutes(1));
     }
 
-    /** How many probes have failed and suspicions were raised at each; a machine that stalls at the start is to blame for some. */
+    /**
+     * Returns each node's count of failed probes and suspicions. It may be nonzero if the machine stalled during
+     * startup.
+     */
     private static List<Long> troubles(List<ActorSystem> cluster) {
         return cluster.stream()
                 .map(ControlStreamTest::metrics)
@@ -147,7 +153,7 @@ class ControlStreamTest {
         return metrics(system).count("probes-answered");
     }
 
-    /** What no user should do, and many do. */
+    /** An actor that blocks its dispatcher thread, which is a common mistake in applications. */
     static final class Blocking extends UntypedAbstractActor {
         private final CountDownLatch blocked;
         private final CountDownLatch release;

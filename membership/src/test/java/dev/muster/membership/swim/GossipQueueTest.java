@@ -1,8 +1,8 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.alive;
-import static dev.muster.membership.swim.NodeUnderTest.node;
-import static dev.muster.membership.swim.NodeUnderTest.suspect;
+import static dev.muster.membership.swim.SwimHarness.alive;
+import static dev.muster.membership.swim.SwimHarness.node;
+import static dev.muster.membership.swim.SwimHarness.suspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
@@ -40,7 +40,7 @@ class GossipQueueTest {
         assertThat(take(roomFor(2))).containsExactly(alive(4), alive(3));
     }
 
-    /** SWIM section 4.1: those that were gossiped less often go first. */
+    /** SWIM section 4.1: updates that were gossiped less often are sent first. */
     @Test
     void fewer_transmissions_take_priority_over_recency() {
         queue.add(alive(2));
@@ -87,7 +87,7 @@ class GossipQueueTest {
         assertThat(take(ROOM)).isEmpty();
     }
 
-    /** What swift-cluster-membership does, O(n) bytes for each change, is forbidden. */
+    /** Resetting all counts on each change, as swift-cluster-membership does, would cost O(n) bytes per change. */
     @Test
     void a_new_update_does_not_affect_other_transmit_counts() {
         queue.add(alive(2));
@@ -148,7 +148,7 @@ class GossipQueueTest {
         assertThat(queue.isEmpty()).isTrue();
     }
 
-    /** Each fact that is not replaced is sent exactly as often as the limit says, no packet is over its budget. */
+    /** Every update that is not replaced is sent exactly up to the limit, and no packet exceeds its size budget. */
     @Test
     void random_operations_neither_lose_nor_duplicate_updates() {
         for (long seed = 0; seed < 15; seed++) {

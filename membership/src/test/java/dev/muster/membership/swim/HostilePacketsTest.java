@@ -1,12 +1,12 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.OWN;
-import static dev.muster.membership.swim.NodeUnderTest.SELF;
-import static dev.muster.membership.swim.NodeUnderTest.alive;
-import static dev.muster.membership.swim.NodeUnderTest.message;
-import static dev.muster.membership.swim.NodeUnderTest.node;
-import static dev.muster.membership.swim.NodeUnderTest.run;
-import static dev.muster.membership.swim.NodeUnderTest.sends;
+import static dev.muster.membership.swim.SwimHarness.OWN;
+import static dev.muster.membership.swim.SwimHarness.SELF;
+import static dev.muster.membership.swim.SwimHarness.alive;
+import static dev.muster.membership.swim.SwimHarness.message;
+import static dev.muster.membership.swim.SwimHarness.node;
+import static dev.muster.membership.swim.SwimHarness.run;
+import static dev.muster.membership.swim.SwimHarness.sends;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ContactPoint;
@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What late, forged and endless packets must not do. */
+/** Checks that late, forged and flooding packets neither corrupt the member table nor exhaust memory. */
 class HostilePacketsTest {
-    private final NodeUnderTest node = new NodeUnderTest();
+    private final SwimHarness node = new SwimHarness();
 
     @Test
     void a_late_ack_from_a_terminated_process_does_not_remove_its_successor() {

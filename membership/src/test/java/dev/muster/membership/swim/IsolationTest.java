@@ -1,14 +1,14 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.only;
+import static dev.muster.membership.swim.SwimHarness.only;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A node that hears nobody says so, and when it hears again. */
+/** Checks that a node reports isolation when it receives no packets, and reports when the isolation ends. */
 class IsolationTest {
-    private final NodeUnderTest node = new NodeUnderTest();
+    private final SwimHarness node = new SwimHarness();
 
     @Test
     void a_node_that_receives_nothing_is_isolated_until_the_next_packet() {
@@ -26,7 +26,10 @@ class IsolationTest {
         assertThat(node.swim.isolation()).isEqualTo(Isolation.CONNECTED);
     }
 
-    /** The least suspicion, or two of its own periods; each void probe makes those longer. */
+    /**
+     * The threshold is the minimum suspicion timeout or two local protocol periods. Each void probe lengthens the
+     * period.
+     */
     @Test
     void isolation_starts_between_one_and_two_minimum_suspicion_timeouts() {
         node.knowing(2, 3, 4, 5);
@@ -61,7 +64,7 @@ class IsolationTest {
         node.run(Duration.ofMinutes(1));
 
         for (int number = 2; number <= 5; number++) {
-            node.keep(node.swim.remove(node.nowNanos, NodeUnderTest.node(number)));
+            node.keep(node.swim.remove(node.nowNanos, SwimHarness.node(number)));
         }
         node.run(Duration.ofSeconds(5));
 

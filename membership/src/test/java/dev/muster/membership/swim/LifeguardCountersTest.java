@@ -1,12 +1,12 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.OWN;
-import static dev.muster.membership.swim.NodeUnderTest.addressees;
-import static dev.muster.membership.swim.NodeUnderTest.alive;
-import static dev.muster.membership.swim.NodeUnderTest.message;
-import static dev.muster.membership.swim.NodeUnderTest.node;
-import static dev.muster.membership.swim.NodeUnderTest.sends;
-import static dev.muster.membership.swim.NodeUnderTest.suspect;
+import static dev.muster.membership.swim.SwimHarness.OWN;
+import static dev.muster.membership.swim.SwimHarness.addressees;
+import static dev.muster.membership.swim.SwimHarness.alive;
+import static dev.muster.membership.swim.SwimHarness.message;
+import static dev.muster.membership.swim.SwimHarness.node;
+import static dev.muster.membership.swim.SwimHarness.sends;
+import static dev.muster.membership.swim.SwimHarness.suspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
@@ -18,17 +18,17 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Lifeguard section IV.A, the local health multiplier; a test for each of its rows. We differ from
- * that column in two points: a failed probe costs at most two in all rather than one and two, and what others accuse too
- * costs nothing ({@link SwimRule#SHARED_BLAME}).
+ * Tests each event that changes the local health multiplier (Lifeguard section IV.A). Muster departs from the paper in
+ * two ways: a failed probe costs at most two in total, including its missed nacks, and the silence of a node that
+ * others also suspect costs nothing ({@link SwimRule#SHARED_BLAME}).
  */
 class LifeguardCountersTest {
     private static final Duration TIMEOUT = Duration.ofMillis(500);
     private static final Duration PERIOD = Duration.ofSeconds(1);
 
-    private final NodeUnderTest node = new NodeUnderTest();
+    private final SwimHarness node = new SwimHarness();
 
-    /** Makes this node believe that it is slow: refutes {@code times} accusations. */
+    /** Worsens local health by making this node refute {@code times} suspicions. */
     private void worsen(int times) {
         for (int time = 0; time < times; time++) {
             node.hear(3, suspect(OWN, node.swim.incarnation(), 3));
@@ -40,7 +40,7 @@ class LifeguardCountersTest {
         return message(SwimMessage.Ping.class, ping).sequence();
     }
 
-    /** Probes somebody who stays silent, up to where the helpers were asked; returns the ping. */
+    /** Runs an unanswered probe until the indirect probes are requested, and returns the direct ping. */
     private SwimOutput.Send probeUntilHelpersAreAsked() {
         SwimOutput.Send ping = node.nextProbe();
         node.forget();
@@ -52,12 +52,11 @@ class LifeguardCountersTest {
         return addressees(SwimMessage.IndirectPing.class, node.outputs);
     }
 
-    /** Somebody not asked for help speaks, so that the probe is not void. */
+    /** Delivers a packet from a peer other than the target, so that the probe is not void. */
     private void hearAnyone(SwimOutput.Send ping) {
         node.hear(ping.to().equals(node(2)) ? 3 : 2);
     }
 
-    /** A successful probe: -1. */
     @Test
     void a_direct_ack_improves_by_one() {
         node.knowing(2, 3);
@@ -69,7 +68,7 @@ class LifeguardCountersTest {
         assertThat(node.swim.localHealth()).isEqualTo(1);
     }
 
-    /** An indirect ack is a successful probe: -1. */
+    /** An indirect ack counts as a successful probe. */
     @Test
     void an_indirect_ack_improves_by_one_at_the_end_of_the_period() {
         node.knowing(2, 3, 4, 5);
@@ -87,7 +86,6 @@ class LifeguardCountersTest {
         assertThat(node.swim.localHealth()).isZero();
     }
 
-    /** A failed probe: 0 if all helpers sent a nack. */
     @Test
     void a_failed_probe_with_all_nacks_in_costs_nothing() {
         node.knowing(2, 3, 4, 5);
@@ -101,7 +99,7 @@ class LifeguardCountersTest {
         assertThat(node.swim.count(SwimCounter.NACKS_MISSED)).isZero();
     }
 
-    /** A failed probe and a missed nack: +1 for each; here at most 2 for the probe in all. */
+    /** In Lifeguard, a failed probe and each missed nack cost one. Muster caps the total for a probe at two. */
     @Test
     void each_missing_nack_costs_one() {
         node.knowing(2, 3, 4, 5);
@@ -116,7 +114,6 @@ class LifeguardCountersTest {
         assertThat(node.swim.count(SwimCounter.NACKS_MISSED)).isEqualTo(1);
     }
 
-    /** Missed nacks: at most +2 for each probe. */
     @Test
     void three_missing_nacks_cost_two() {
         node.knowing(2, 3, 4, 5, 6);
@@ -130,7 +127,7 @@ class LifeguardCountersTest {
         assertThat(node.swim.count(SwimCounter.NACKS_MISSED)).isEqualTo(3);
     }
 
-    /** A nack counts once, from a helper that was asked, under the probe's sequence. */
+    /** A nack counts once, and only if it comes from a selected helper and has the probe's sequence number. */
     @Test
     void unrelated_and_duplicate_nacks_are_ignored() {
         node.knowing(2, 3, 4, 5, 6);
@@ -146,7 +143,6 @@ class LifeguardCountersTest {
         assertThat(node.swim.count(SwimCounter.NACKS_MISSED)).isEqualTo(2);
     }
 
-    /** A failed probe without helpers: +1. */
     @Test
     void a_failed_probe_without_helpers_costs_one() {
         node.knowing(2);
@@ -158,11 +154,11 @@ class LifeguardCountersTest {
         assertThat(node.swim.localHealth()).isEqualTo(1);
     }
 
-    /** As in the paper: +1 for a failed probe, as there are no nacks to tell otherwise. */
+    /** As in the paper, a failed probe costs one, because no nacks show that the target is at fault. */
     @Test
     void without_nacks_a_failed_probe_costs_one() {
         EnumSet<SwimRule> rules = EnumSet.complementOf(EnumSet.of(SwimRule.NACKS));
-        NodeUnderTest plain = new NodeUnderTest(SwimSettings.lan(), rules, 1, 0).knowing(2, 3, 4, 5);
+        SwimHarness plain = new SwimHarness(SwimSettings.lan(), rules, 1, 0).knowing(2, 3, 4, 5);
         SwimOutput.Send ping = plain.nextProbe();
         plain.run(TIMEOUT);
         plain.hear(ping.to().equals(node(2)) ? 3 : 2);
@@ -172,7 +168,7 @@ class LifeguardCountersTest {
         assertThat(plain.swim.localHealth()).isEqualTo(1);
     }
 
-    /** Ours: {@link SwimRule#SHARED_BLAME}. */
+    /** This departs from Lifeguard; see {@link SwimRule#SHARED_BLAME}. */
     @Test
     void a_failed_probe_of_a_target_that_others_suspect_costs_nothing() {
         node.knowing(2, 3, 4, 5);
@@ -186,7 +182,7 @@ class LifeguardCountersTest {
         assertThat(node.swim.localHealth()).isZero();
     }
 
-    /** Ours: {@link SwimRule#SHARED_BLAME}. */
+    /** This departs from Lifeguard; see {@link SwimRule#SHARED_BLAME}. */
     @Test
     void a_missing_nack_from_a_helper_that_others_suspect_costs_nothing() {
         node.knowing(2, 3, 4, 5);
@@ -202,11 +198,11 @@ class LifeguardCountersTest {
         assertThat(node.swim.localHealth()).isZero();
     }
 
-    /** Without {@link SwimRule#SHARED_BLAME} it costs what Lifeguard says. */
+    /** Without {@link SwimRule#SHARED_BLAME}, missed nacks are charged as in Lifeguard. */
     @Test
     void without_shared_blame_missing_nacks_count_even_if_others_suspect_the_target() {
         EnumSet<SwimRule> rules = EnumSet.complementOf(EnumSet.of(SwimRule.SHARED_BLAME));
-        NodeUnderTest plain = new NodeUnderTest(SwimSettings.lan(), rules, 1, 0).knowing(2, 3, 4, 5);
+        SwimHarness plain = new SwimHarness(SwimSettings.lan(), rules, 1, 0).knowing(2, 3, 4, 5);
         SwimOutput.Send ping = plain.nextProbe();
         plain.run(TIMEOUT);
         int target = (int) ping.to().uid();
@@ -217,14 +213,14 @@ class LifeguardCountersTest {
         assertThat(plain.swim.localHealth()).isEqualTo(2);
     }
 
-    /** Refuting a suspicion about itself: +1 for each incarnation (memberlist: for each message). */
+    /** Muster charges once per incarnation, whereas memberlist charges for each message. */
     @Test
     void a_refutation_costs_one_for_each_suspected_incarnation() {
         node.knowing(2, 3);
 
         node.hear(2, suspect(OWN, 0, 2));
         node.hear(3, suspect(OWN, 0, 3));
-        node.hear(2, NodeUnderTest.unreachable(OWN, 0, 2));
+        node.hear(2, SwimHarness.unreachable(OWN, 0, 2));
         assertThat(node.swim.localHealth()).isEqualTo(1);
 
         node.hear(2, suspect(OWN, 1, 2));
@@ -232,7 +228,6 @@ class LifeguardCountersTest {
         assertThat(node.swim.count(SwimCounter.REFUTATIONS)).isEqualTo(2);
     }
 
-    /** A suspicion that comes with an ack counts, too. */
     @Test
     void a_suspicion_reported_in_an_ack_costs_one() {
         node.knowing(2, 3);
@@ -246,7 +241,7 @@ class LifeguardCountersTest {
         assertThat(node.swim.incarnation()).isEqualTo(1);
     }
 
-    /** An own timer that is late by more than a quarter of the period: +1, once a period. */
+    /** The penalty applies at most once per period. */
     @Test
     void a_timer_more_than_a_quarter_of_a_period_late_costs_one() {
         node.knowing(2, 3);
@@ -267,7 +262,9 @@ class LifeguardCountersTest {
         assertThat(node.swim.localHealth()).as("at most once a period").isEqualTo(1);
     }
 
-    /** News that come after a quiet time are to be passed on from now on, and not since the last time there were any. */
+    /**
+     * The gossip deadline for an update after an idle time counts from its arrival, not from the previous gossip round.
+     */
     @Test
     void new_work_after_an_idle_time_does_not_count_as_a_late_tick() {
         node.among(2, 3);
@@ -282,7 +279,6 @@ class LifeguardCountersTest {
         assertThat(node.swim.localHealth()).isZero();
     }
 
-    /** A void probe: +1. */
     @Test
     void a_void_probe_costs_one() {
         node.knowing(2, 3, 4, 5);
@@ -294,7 +290,7 @@ class LifeguardCountersTest {
         assertThat(node.swim.localHealth()).isEqualTo(1);
     }
 
-    /** From 0 to 8, it scales the interval and the timeout; at 8 they are 9 s and 4.5 s. */
+    /** The score ranges from 0 to 8 and scales both the probe interval and the probe timeout. */
     @Test
     void at_the_worst_local_health_the_interval_is_9_s_and_the_timeout_4500_ms() {
         node.knowing(2, 3, 4);
@@ -324,11 +320,11 @@ class LifeguardCountersTest {
                 .hasSize(1);
     }
 
-    /** Lifeguard section IV.A is a switch for simulations. */
+    /** Simulations can disable local health (Lifeguard section IV.A). */
     @Test
     void without_the_local_health_rule_the_score_stays_zero() {
         EnumSet<SwimRule> rules = EnumSet.complementOf(EnumSet.of(SwimRule.LOCAL_HEALTH, SwimRule.LATE_TIMERS));
-        NodeUnderTest plain = new NodeUnderTest(SwimSettings.lan(), rules, 1, 0).knowing(2);
+        SwimHarness plain = new SwimHarness(SwimSettings.lan(), rules, 1, 0).knowing(2);
 
         plain.run(PERIOD.multipliedBy(3));
         plain.hear(2, suspect(OWN, 0, 2));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Suspicions age only while this node hears others. */
+/** Tests the clock that suspicion timers use, which advances only while this node receives packets. */
 class LiveClockTest {
     private static final long GAP = 2_000;
 

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.membership.swim.SwimState.LocalHealth;
 import org.junit.jupiter.api.Test;
 
-/** Lifeguard section IV.A: from 0 to 8, scales by 1 + s. */
+/**
+ * Tests the local health score of Lifeguard section IV.A, which ranges from 0 to 8 and scales durations by 1 + score.
+ */
 class LocalHealthTest {
     private final LocalHealth health = new LocalHealth();
 

@@ -9,18 +9,18 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/** The lattice laws of facts about one node. */
+/** Checks that the states of one member form a semilattice under merge. */
 class MemberStateTest {
     private static final int ROUNDS = 5_000;
 
-    /** Any fact about node 2; few different values, so that ties are common. */
+    /** Returns a random state of node 2. The value ranges are small so that ties are common. */
     static MemberState any(RandomGenerator random) {
         Status status = Status.fromCode(random.nextInt(Status.maxCode() + 1));
         long[] uids = random.longs(random.nextInt(6), 3, 12).toArray();
         boolean isAccused = status == Status.SUSPECT || status == Status.UNREACHABLE;
         byte[] said = {(byte) random.nextInt(2)};
         return new MemberState(
-                NodeUnderTest.node(2),
+                SwimHarness.node(2),
                 1_002,
                 random.nextInt(4),
                 status,
@@ -73,14 +73,14 @@ class MemberStateTest {
 
     @Test
     void rejects_merging_states_of_different_nodes() {
-        assertThatThrownBy(() -> NodeUnderTest.alive(2).merge(NodeUnderTest.alive(3)))
+        assertThatThrownBy(() -> SwimHarness.alive(2).merge(SwimHarness.alive(3)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("must be a state of");
     }
 
     @Test
     void rejects_suspecting_nodes_on_an_unsuspected_member_and_a_negative_incarnation() {
-        MemberState alive = NodeUnderTest.alive(2);
+        MemberState alive = SwimHarness.alive(2);
 
         assertThatThrownBy(() ->
                         new MemberState(alive.node(), 0, 0, Status.ALIVE, false, SuspectingNodes.of(3), Metadata.EMPTY))

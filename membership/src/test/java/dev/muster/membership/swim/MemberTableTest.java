@@ -1,10 +1,10 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.SECOND;
-import static dev.muster.membership.swim.NodeUnderTest.alive;
-import static dev.muster.membership.swim.NodeUnderTest.node;
-import static dev.muster.membership.swim.NodeUnderTest.run;
-import static dev.muster.membership.swim.NodeUnderTest.unreachable;
+import static dev.muster.membership.swim.SwimHarness.SECOND;
+import static dev.muster.membership.swim.SwimHarness.alive;
+import static dev.muster.membership.swim.SwimHarness.node;
+import static dev.muster.membership.swim.SwimHarness.run;
+import static dev.muster.membership.swim.SwimHarness.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class MemberTableTest {
     private final MemberTable table = new MemberTable();
 
-    /** Any fact at one of {@code addresses} addresses. */
+    /** Returns a random member state at one of {@code addresses} addresses. */
     private static MemberState any(RandomGenerator random, int addresses) {
         int number = random.nextInt(addresses);
         MemberState memberState =

@@ -7,8 +7,8 @@ import dev.muster.membership.swim.SwimMessage.Packet;
 import dev.muster.membership.wire.MalformedFrameException;
 
 /**
- * Any bytes are a packet or are refused. In the normal build the committed inputs run; with {@code JAZZER_FUZZ=1} Jazzer
- * looks for new ones.
+ * Checks that any input is either decoded or rejected as malformed. The normal build runs the committed corpus; with
+ * {@code JAZZER_FUZZ=1}, Jazzer searches for new inputs.
  */
 class PacketCodecFuzzTest {
     private final PacketCodec codec = new PacketCodec("fuzz");

@@ -43,7 +43,7 @@ class PacketCodecTest {
                 .toList();
     }
 
-    /** Decodes, and lets nothing but a packet or the one exception pass. */
+    /** Decodes {@code bytes}, or returns empty if they are malformed. Any other exception fails the test. */
     private Optional<Packet> decoded(byte[] bytes, String description) {
         try {
             return Optional.of(codec.decode(bytes));
@@ -92,8 +92,8 @@ class PacketCodecTest {
 
     @Test
     void skips_fields_that_a_newer_version_appends_to_a_state_or_message() {
-        MemberState memberState = NodeUnderTest.alive(2, 5);
-        Packet packet = new Packet(NodeUnderTest.node(3), 7, new SwimMessage.Nack(9), List.of(memberState));
+        MemberState memberState = SwimHarness.alive(2, 5);
+        Packet packet = new Packet(SwimHarness.node(3), 7, new SwimMessage.Nack(9), List.of(memberState));
         byte[] bytes = codec.encode(packet);
         int factLength = CodecSamples.encodedBytes(memberState) - 1;
         int lengthAt = indexOfFact(bytes, memberState);
@@ -162,7 +162,7 @@ class PacketCodecTest {
 
     @Test
     void random_bytes_after_a_valid_header_are_rejected_or_round_trip() {
-        byte[] start = codec.encode(new Packet(NodeUnderTest.node(2), 0, new SwimMessage.Gossip(), List.of()));
+        byte[] start = codec.encode(new Packet(SwimHarness.node(2), 0, new SwimMessage.Gossip(), List.of()));
         int packets = 0;
         for (long seed = 0; seed < 10_000; seed++) {
             RandomGenerator random = new SplittableRandom(seed);
@@ -196,7 +196,10 @@ class PacketCodecTest {
         }
     }
 
-    /** Another's tail on a frame, and a few bytes changed; the version and the cluster's label stay. */
+    /**
+     * Splices the tail of one frame onto another and changes a few bytes. The version and the cluster label are
+     * preserved.
+     */
     private static byte[] mutated(List<byte[]> frames, RandomGenerator random) {
         byte[] one = frames.get(random.nextInt(frames.size()));
         byte[] other = frames.get(random.nextInt(frames.size()));
@@ -210,7 +213,7 @@ class PacketCodecTest {
         return mutated;
     }
 
-    /** What a count or a length claims is checked before memory is taken for it. */
+    /** The decoder must validate counts and lengths before it allocates memory for them. */
     @Test
     void no_packet_sized_input_makes_the_decoder_allocate_more_than_64_kib() {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -230,7 +233,10 @@ class PacketCodecTest {
         assertThat(most).isPositive().isLessThanOrEqualTo(MAX_ALLOCATED_BYTES);
     }
 
-    /** Inputs that claim as much as they can: counts and lengths at every bound, and packets full of small facts. */
+    /**
+     * Returns inputs that maximize allocation: counts and lengths at every limit, and packets full of small member
+     * states.
+     */
     private List<byte[]> hostile() {
         List<byte[]> inputs = new ArrayList<>();
         for (long claim : new long[] {64, 65, 256, 1_024, 65_535, Integer.MAX_VALUE, Long.MAX_VALUE, -1}) {
@@ -242,16 +248,16 @@ class PacketCodecTest {
             FrameWriter host = new FrameWriter(1).writeFixed64(label()).writeVarint(claim);
             inputs.add(padded(host));
         }
-        inputs.add(codec.encode(new Packet(NodeUnderTest.node(2), 0, new SwimMessage.Gossip(), smallFacts(64, 0))));
-        inputs.add(codec.encode(new Packet(NodeUnderTest.node(2), 0, new SwimMessage.Gossip(), smallFacts(24, 4))));
-        inputs.add(codec.encode(new Packet(NodeUnderTest.node(2), 0, new SwimMessage.Gossip(), smallFacts(46, 1))));
+        inputs.add(codec.encode(new Packet(SwimHarness.node(2), 0, new SwimMessage.Gossip(), smallFacts(64, 0))));
+        inputs.add(codec.encode(new Packet(SwimHarness.node(2), 0, new SwimMessage.Gossip(), smallFacts(24, 4))));
+        inputs.add(codec.encode(new Packet(SwimHarness.node(2), 0, new SwimMessage.Gossip(), smallFacts(46, 1))));
         inputs.add(codec.encode(new Packet(
-                NodeUnderTest.node(2),
+                SwimHarness.node(2),
                 0,
                 new SwimMessage.BucketStates(smallFacts(26, 1), everyBucket()),
                 smallFacts(3, 4))));
         inputs.add(codec.encode(new Packet(
-                NodeUnderTest.node(2),
+                SwimHarness.node(2),
                 0,
                 new SwimMessage.BucketChecksums(
                         everyBucket().stream().map(bucket -> -1).toList()),
@@ -286,7 +292,7 @@ class PacketCodecTest {
     }
 
     private long label() {
-        byte[] bytes = codec.encode(new Packet(NodeUnderTest.node(2), 0, new SwimMessage.Gossip(), List.of()));
+        byte[] bytes = codec.encode(new Packet(SwimHarness.node(2), 0, new SwimMessage.Gossip(), List.of()));
         return ByteBuffer.wrap(bytes, 1, 8).getLong();
     }
 
@@ -326,7 +332,7 @@ class PacketCodecTest {
                 .writeVarint(7)
                 .toBytes();
         MemberState noRun = MemberState.alive(new NodeId("a", 1, 0), 0);
-        byte[] noSubject = codec.encode(new Packet(NodeUnderTest.node(2), 0, new SwimMessage.Gossip(), List.of(noRun)));
+        byte[] noSubject = codec.encode(new Packet(SwimHarness.node(2), 0, new SwimMessage.Gossip(), List.of(noRun)));
 
         assertThatThrownBy(() -> codec.decode(noSender))
                 .isInstanceOf(MalformedFrameException.class)
@@ -375,7 +381,10 @@ class PacketCodecTest {
         return inputs;
     }
 
-    /** About 35 bytes for an update; a name and a birth in milliseconds make ours a little longer. */
+    /**
+     * A typical SWIM update takes about 35 bytes. The host name and the start time in milliseconds make Muster's
+     * slightly longer.
+     */
     @Test
     void a_typical_member_state_takes_about_forty_bytes() {
         MemberState memberState = MemberState.alive(new NodeId("10.0.0.17", 25_520, -3), 1_790_000_000_000L)

@@ -1,14 +1,14 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.OWN;
-import static dev.muster.membership.swim.NodeUnderTest.SELF;
-import static dev.muster.membership.swim.NodeUnderTest.addressees;
-import static dev.muster.membership.swim.NodeUnderTest.alive;
-import static dev.muster.membership.swim.NodeUnderTest.message;
-import static dev.muster.membership.swim.NodeUnderTest.node;
-import static dev.muster.membership.swim.NodeUnderTest.sends;
-import static dev.muster.membership.swim.NodeUnderTest.suspect;
-import static dev.muster.membership.swim.NodeUnderTest.unreachable;
+import static dev.muster.membership.swim.SwimHarness.OWN;
+import static dev.muster.membership.swim.SwimHarness.SELF;
+import static dev.muster.membership.swim.SwimHarness.addressees;
+import static dev.muster.membership.swim.SwimHarness.alive;
+import static dev.muster.membership.swim.SwimHarness.message;
+import static dev.muster.membership.swim.SwimHarness.node;
+import static dev.muster.membership.swim.SwimHarness.sends;
+import static dev.muster.membership.swim.SwimHarness.suspect;
+import static dev.muster.membership.swim.SwimHarness.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ContactPoint;
@@ -21,11 +21,14 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that are to be found: contact points, nodes the cluster knows, and nodes of which something was heard. */
+/**
+ * Tests how SWIM locates nodes that are not in its table: contact points, cluster members, and unknown nodes mentioned
+ * in gossip.
+ */
 class PeerLocatorTest {
     private static final Duration PERIOD = Duration.ofSeconds(1);
 
-    private final NodeUnderTest node = new NodeUnderTest();
+    private final SwimHarness node = new SwimHarness();
 
     private static ContactPoint point(int number) {
         return node(number).contactPoint();
@@ -37,7 +40,7 @@ class PeerLocatorTest {
                 IntStream.of(numbers).mapToObj(PeerLocatorTest::point).toList());
     }
 
-    /** How often whoever listens at a contact point was pinged. */
+    /** Returns the number of pings sent to the contact point {@code number} without a specific uid. */
     private long pingsOf(int number) {
         return sends(SwimMessage.Ping.class, node.outputs).stream()
                 .filter(send -> send.to().equals(point(number).anyRun()))
@@ -176,7 +179,7 @@ class PeerLocatorTest {
         assertThat(sends(SwimMessage.Ping.class, node.outputs)).isEmpty();
     }
 
-    /** Dead nodes of which one heard must not keep a node from its contact points, nor from other strangers. */
+    /** Gossip can mention dead nodes, which never answer and must not use up the ping budget. */
     @Test
     void silent_unknown_nodes_do_not_starve_contact_points_or_other_unknown_nodes() {
         node.among(2, 3);

@@ -20,13 +20,16 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.testkit.javadsl.TestKit;
 
-/** Plain Pekko applications in this JVM: actor systems with nothing of ours but the one setting. */
+/** Starts plain Pekko applications in this JVM, which enable Muster features only through configuration. */
 public final class PlainNodes implements AutoCloseable {
-    /** The setting by which an application adopts SWIM. */
+    /** The setting that enables the SWIM failure detector. */
     public static final String ADOPTED =
             "pekko.cluster.failure-detector.implementation-class = \"" + SwimFailureDetector.class.getName() + "\"\n";
 
-    /** What any such application has, and what makes a test short. Terminating is dying: nobody is told. */
+    /**
+     * The base configuration of every node. Coordinated shutdown does not run on termination, so terminating looks like
+     * a crash.
+     */
     private static final String APPLICATION = """
             pekko.actor.provider = cluster
             pekko.remote.artery.canonical.hostname = "127.0.0.1"
@@ -53,7 +56,7 @@ public final class PlainNodes implements AutoCloseable {
 
     private final List<ActorSystem> systems = new ArrayList<>();
 
-    /** Starts one more, which has joined nobody. */
+    /** Starts a node that has not joined a cluster. */
     public ActorSystem start(String settings) {
         Config config =
                 ConfigFactory.parseString(APPLICATION + QUICK + settings).withFallback(ConfigFactory.load());
@@ -62,7 +65,7 @@ public final class PlainNodes implements AutoCloseable {
         return system;
     }
 
-    /** Starts some, and makes them one cluster in which all are up. */
+    /** Starts a cluster of {@code size} nodes and waits until all are up. */
     public List<ActorSystem> startCluster(int size, String settings) {
         List<ActorSystem> cluster = new ArrayList<>();
         for (int node = 0; node < size; node++) {
@@ -88,7 +91,7 @@ public final class PlainNodes implements AutoCloseable {
                 .toList();
     }
 
-    /** Whom Pekko Cluster reports as unreachable. */
+    /** Returns the nodes that Pekko Cluster reports as unreachable. */
     public static List<NodeId> unreachable(ActorSystem system) {
         return Cluster.get(system).state().getUnreachable().stream()
                 .map(member -> MembershipView.toNodeId(member.uniqueAddress()))
@@ -99,7 +102,7 @@ public final class PlainNodes implements AutoCloseable {
         return MembershipView.toNodeId(Cluster.get(system).selfUniqueAddress());
     }
 
-    /** Ends a node as a crash does: the others hear nothing more. */
+    /** Terminates a node without notifying the others, as in a crash. */
     public static void kill(ActorSystem system) throws Exception {
         ((ExtendedActorSystem) system).finalTerminate();
         ended(system);
@@ -111,7 +114,7 @@ public final class PlainNodes implements AutoCloseable {
                 .isPresent();
     }
 
-    /** Waits until {@code condition} holds, at most two minutes, as a busy machine may take long. */
+    /** Waits until {@code condition} holds. The timeout of two minutes allows for a busy machine. */
     public void await(BooleanSupplier condition) {
         new TestKit(systems.get(0)).awaitCond(PATIENCE, Duration.ofMillis(20), condition::getAsBoolean);
     }

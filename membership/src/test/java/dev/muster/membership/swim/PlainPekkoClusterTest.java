@@ -17,9 +17,11 @@ import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a plain Pekko application gets by the one setting. */
+/** Tests a plain Pekko application that only configures the SWIM failure detector. */
 class PlainPekkoClusterTest {
-    /** Pekko's heartbeats may be missing for a minute, so whoever is reported was marked unreachable by SWIM. */
+    /**
+     * Tolerates a minute of missing Pekko heartbeats, so that any unreachable member must have been detected by SWIM.
+     */
     private static final String DEAF_HEARTBEATS = "pekko.cluster.failure-detector.acceptable-heartbeat-pause = 60s\n";
 
     private final PlainNodes nodes = new PlainNodes();

@@ -1,10 +1,10 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.SELF;
-import static dev.muster.membership.swim.NodeUnderTest.alive;
-import static dev.muster.membership.swim.NodeUnderTest.node;
-import static dev.muster.membership.swim.NodeUnderTest.sends;
-import static dev.muster.membership.swim.NodeUnderTest.suspect;
+import static dev.muster.membership.swim.SwimHarness.SELF;
+import static dev.muster.membership.swim.SwimHarness.alive;
+import static dev.muster.membership.swim.SwimHarness.node;
+import static dev.muster.membership.swim.SwimHarness.sends;
+import static dev.muster.membership.swim.SwimHarness.suspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 
 /**
- * The table in docs/internals/failure-detection.md, cell by cell: what a node believes after it has heard a fact, beside what it believed
- * before, and what it does about it.
+ * Checks each cell of the precedence table in docs/internals/failure-detection.md: given the stored member state and a
+ * received update, the resulting state and side effects.
  */
 class PrecedenceTest {
     private static final Duration QUIET = Duration.ofMillis(900);
@@ -32,28 +32,31 @@ class PrecedenceTest {
     @CsvFileSource(resources = "precedence.csv", numLinesToSkip = 1)
     void updates_about_other_nodes_follow_the_precedence_table(
             String held, String heard, String believed, String effects, String source) {
-        NodeUnderTest node = new NodeUnderTest().among(3, 4, 5, 6);
+        SwimHarness node = new SwimHarness().among(3, 4, 5, 6);
         node.answering.add(2);
         if (!held.equals("unknown")) {
-            node.hear(3, FactText.parse(node(2), 1_002, held));
+            node.hear(3, MemberStateText.parse(node(2), 1_002, held));
             hold(node, held);
         }
         node.run(QUIET);
 
-        List<SwimOutput> outputs = new ArrayList<>(node.hear(3, FactText.parse(node(2), 1_002, heard)));
+        List<SwimOutput> outputs = new ArrayList<>(node.hear(3, MemberStateText.parse(node(2), 1_002, heard)));
         outputs.addAll(node.run(GOSSIP));
 
-        assertThat(FactText.of(node.swim.find(node(2)))).as(source).isEqualTo(believed);
+        assertThat(MemberStateText.of(node.swim.find(node(2)))).as(source).isEqualTo(believed);
         assertThat(effects(node(2), held.equals("unknown"), outputs)).as(source).isEqualTo(effects);
     }
 
-    /** An accusation of an unknown node would not be believed: first it is known. */
-    private static void hold(NodeUnderTest node, String held) {
-        if (!FactText.of(node.swim.find(node(2))).equals(held)) {
+    /**
+     * Establishes the stored state. A suspicion of an unknown node is ignored, so the node may have to be added as
+     * alive first.
+     */
+    private static void hold(SwimHarness node, String held) {
+        if (!MemberStateText.of(node.swim.find(node(2))).equals(held)) {
             node.hear(3, alive(2));
-            node.hear(3, FactText.parse(node(2), 1_002, held));
+            node.hear(3, MemberStateText.parse(node(2), 1_002, held));
         }
-        assertThat(FactText.of(node.swim.find(node(2)))).isEqualTo(held);
+        assertThat(MemberStateText.of(node.swim.find(node(2)))).isEqualTo(held);
     }
 
     private static String effects(NodeId about, boolean isUnknown, List<SwimOutput> outputs) {
@@ -81,15 +84,15 @@ class PrecedenceTest {
     @ParameterizedTest(name = "self at 5 <- {0} => {1} [{3}]")
     @CsvFileSource(resources = "precedence-self.csv", numLinesToSkip = 1)
     void updates_about_this_node_are_refuted_or_expel_it(String heard, String believed, String effects, String source) {
-        NodeUnderTest node = new NodeUnderTest().among(3, 4, 5, 6);
-        node.hear(3, suspect(NodeUnderTest.OWN, 4, 4));
+        SwimHarness node = new SwimHarness().among(3, 4, 5, 6);
+        node.hear(3, suspect(SwimHarness.OWN, 4, 4));
         node.run(QUIET);
         assertThat(node.swim.incarnation()).isEqualTo(5);
 
-        List<SwimOutput> outputs = new ArrayList<>(node.hear(3, FactText.parse(SELF, 1_001, heard)));
+        List<SwimOutput> outputs = new ArrayList<>(node.hear(3, MemberStateText.parse(SELF, 1_001, heard)));
         outputs.addAll(node.run(GOSSIP));
 
-        assertThat(FactText.of(node.swim.find(SELF))).as(source).isEqualTo(believed);
+        assertThat(MemberStateText.of(node.swim.find(SELF))).as(source).isEqualTo(believed);
         assertThat(effects(SELF, false, outputs)).as(source).isEqualTo(effects);
     }
 
@@ -112,9 +115,12 @@ class PrecedenceTest {
         }
     }
 
-    /** Of one that is gone only the end counts: what else was known of it when it ended is what it ended with. */
+    /**
+     * Applies the updates in order. For a final state only the status is compared, because the other fields freeze when
+     * it is reached.
+     */
     private static MemberState outcome(List<MemberState> order) {
-        NodeUnderTest node = new NodeUnderTest().knowing(2, 3);
+        SwimHarness node = new SwimHarness().knowing(2, 3);
         order.forEach(memberState -> node.hear(3, memberState));
         MemberState outcome = node.belief(2);
         return outcome.status().isFinal() ? alive(2).withFinalStatus(outcome.status()) : outcome;
@@ -136,7 +142,7 @@ class PrecedenceTest {
     void a_known_incarnation_never_decreases() {
         for (long seed = 0; seed < 200; seed++) {
             RandomGenerator random = new SplittableRandom(seed);
-            NodeUnderTest node = new NodeUnderTest().knowing(2, 3);
+            SwimHarness node = new SwimHarness().knowing(2, 3);
             long known = 0;
             long own = 0;
             for (int step = 0; step < 50; step++) {

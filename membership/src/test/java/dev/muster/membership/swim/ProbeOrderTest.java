@@ -1,6 +1,6 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.node;
+import static dev.muster.membership.swim.SwimHarness.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
@@ -45,7 +45,7 @@ class ProbeOrderTest {
         assertThat(ring.round()).isEqualTo(19);
     }
 
-    /** SWIM section 4.3: the worst case between two probes of one node. */
+    /** SWIM section 4.3 gives this as the worst-case gap between two probes of one node. */
     @Test
     void at_most_2n_minus_1_periods_lie_between_two_probes_of_one_node() {
         for (long seed = 0; seed < 100; seed++) {

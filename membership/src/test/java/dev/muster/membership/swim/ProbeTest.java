@@ -1,14 +1,14 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.MILLISECOND;
-import static dev.muster.membership.swim.NodeUnderTest.SELF;
-import static dev.muster.membership.swim.NodeUnderTest.addressees;
-import static dev.muster.membership.swim.NodeUnderTest.alive;
-import static dev.muster.membership.swim.NodeUnderTest.message;
-import static dev.muster.membership.swim.NodeUnderTest.node;
-import static dev.muster.membership.swim.NodeUnderTest.only;
-import static dev.muster.membership.swim.NodeUnderTest.sends;
-import static dev.muster.membership.swim.NodeUnderTest.suspect;
+import static dev.muster.membership.swim.SwimHarness.MILLISECOND;
+import static dev.muster.membership.swim.SwimHarness.SELF;
+import static dev.muster.membership.swim.SwimHarness.addressees;
+import static dev.muster.membership.swim.SwimHarness.alive;
+import static dev.muster.membership.swim.SwimHarness.message;
+import static dev.muster.membership.swim.SwimHarness.node;
+import static dev.muster.membership.swim.SwimHarness.only;
+import static dev.muster.membership.swim.SwimHarness.sends;
+import static dev.muster.membership.swim.SwimHarness.suspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
@@ -21,12 +21,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** SWIM section 3.1 and 4.3, Lifeguard section IV.A (nacks) and IV.C (buddy): how one node is asked for a sign of life. */
+/**
+ * Tests direct and indirect probing: SWIM sections 3.1 and 4.3, and Lifeguard sections IV.A (nacks) and IV.C (buddy
+ * system).
+ */
 class ProbeTest {
     private static final Duration TIMEOUT = Duration.ofMillis(500);
     private static final Duration PERIOD = Duration.ofSeconds(1);
 
-    private final NodeUnderTest node = new NodeUnderTest();
+    private final SwimHarness node = new SwimHarness();
 
     private static long sequenceOf(SwimOutput.Send ping) {
         return message(SwimMessage.Ping.class, ping).sequence();
@@ -70,7 +73,7 @@ class ProbeTest {
         });
     }
 
-    /** Ping-req at the timeout to k = 3 others that are alive, neither the target nor this node. */
+    /** The ping-req goes to k = 3 alive members other than the target and this node. */
     @Test
     void asks_three_helpers_for_indirect_probes_after_the_probe_timeout() {
         node.knowing(2, 3, 4, 5, 6);
@@ -161,7 +164,7 @@ class ProbeTest {
         assertThat(node.belief(target)).isEqualTo(alive(target, 1));
     }
 
-    /** Twice in a row, so that one lost packet is no broken link. */
+    /** Two consecutive probes are required, so that one lost packet does not mark a link as down. */
     @Test
     void a_link_goes_down_after_two_indirect_only_acks_and_up_after_a_direct_ack() {
         node.knowing(2, 3, 4);
@@ -196,7 +199,7 @@ class ProbeTest {
         node.nowNanos += TIMEOUT.toNanos() - 1;
     }
 
-    /** The helper's own ping has its own sequence; the ack goes on under the asker's. */
+    /** The helper pings with its own sequence number and forwards the ack with the requester's. */
     @Test
     void a_helper_pings_the_target_and_forwards_the_ack() {
         node.knowing(2, 3);
@@ -220,7 +223,7 @@ class ProbeTest {
         return sends(SwimMessage.Ping.class, outputs).get(0);
     }
 
-    /** Lifeguard section IV.A: the nack leaves at 80 % of the timeout. */
+    /** The timing follows Lifeguard section IV.A. */
     @Test
     void a_helper_sends_a_nack_at_80_percent_of_the_timeout() {
         node.knowing(2, 3);
@@ -239,7 +242,7 @@ class ProbeTest {
         assertThat(sends(SwimMessage.Nack.class, node.outputs)).hasSize(1);
     }
 
-    /** Lifeguard section IV.A; memberlist drops the handler with the nack. */
+    /** This follows Lifeguard section IV.A, whereas memberlist drops the ack handler when it sends the nack. */
     @Test
     void an_ack_after_the_nack_is_still_forwarded_once() {
         node.knowing(2, 3);
@@ -297,11 +300,10 @@ class ProbeTest {
         }
     }
 
-    /** Unreachable members are probed in each 8th round. */
     @Test
     void an_unreachable_node_is_probed_in_every_eighth_round() {
         node.among(2, 3, 4, 5);
-        node.hear(3, NodeUnderTest.unreachable(2, 0, 3));
+        node.hear(3, SwimHarness.unreachable(2, 0, 3));
         TreeMap<NodeId, Integer> probes = new TreeMap<>();
 
         sends(SwimMessage.Ping.class, node.run(PERIOD.multipliedBy(8 * 3 * 5)))
@@ -314,7 +316,7 @@ class ProbeTest {
     @Test
     void unreachable_nodes_are_probed_every_round_if_no_member_is_reachable() {
         node.knowing(2);
-        node.hear(2, NodeUnderTest.unreachable(2, 0, 3));
+        node.hear(2, SwimHarness.unreachable(2, 0, 3));
 
         assertThat(sends(SwimMessage.Ping.class, node.run(PERIOD.multipliedBy(10))))
                 .hasSizeBetween(9, 11);
@@ -346,7 +348,7 @@ class ProbeTest {
         SwimOutput.Send ping = node.nextProbe();
         List<Double> levels = new ArrayList<>();
         for (int second = 0; second < 4; second++) {
-            levels.add(node.swim.suspicionLevel(node.nowNanos + second * NodeUnderTest.SECOND, ping.to()));
+            levels.add(node.swim.suspicionLevel(node.nowNanos + second * SwimHarness.SECOND, ping.to()));
         }
 
         assertThat(levels).isSorted();

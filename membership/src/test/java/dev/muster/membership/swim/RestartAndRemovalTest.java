@@ -1,16 +1,16 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.BIRTH_MILLIS;
-import static dev.muster.membership.swim.NodeUnderTest.OWN;
-import static dev.muster.membership.swim.NodeUnderTest.SELF;
-import static dev.muster.membership.swim.NodeUnderTest.alive;
-import static dev.muster.membership.swim.NodeUnderTest.changes;
-import static dev.muster.membership.swim.NodeUnderTest.message;
-import static dev.muster.membership.swim.NodeUnderTest.node;
-import static dev.muster.membership.swim.NodeUnderTest.only;
-import static dev.muster.membership.swim.NodeUnderTest.run;
-import static dev.muster.membership.swim.NodeUnderTest.sends;
-import static dev.muster.membership.swim.NodeUnderTest.suspect;
+import static dev.muster.membership.swim.SwimHarness.BIRTH_MILLIS;
+import static dev.muster.membership.swim.SwimHarness.OWN;
+import static dev.muster.membership.swim.SwimHarness.SELF;
+import static dev.muster.membership.swim.SwimHarness.alive;
+import static dev.muster.membership.swim.SwimHarness.changes;
+import static dev.muster.membership.swim.SwimHarness.message;
+import static dev.muster.membership.swim.SwimHarness.node;
+import static dev.muster.membership.swim.SwimHarness.only;
+import static dev.muster.membership.swim.SwimHarness.run;
+import static dev.muster.membership.swim.SwimHarness.sends;
+import static dev.muster.membership.swim.SwimHarness.suspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ContactPoint;
@@ -27,12 +27,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Two runs at one address are two nodes, of which the later lives; and what is gone stays gone. */
+/** Checks that a restarted node replaces the previous node at its address, and that removal is permanent. */
 class RestartAndRemovalTest {
     private static final Duration PERIOD = Duration.ofSeconds(1);
     private static final NodeId LATER = run(2, 222);
 
-    private final NodeUnderTest node = new NodeUnderTest();
+    private final SwimHarness node = new SwimHarness();
 
     private static MemberState removed(int number) {
         return alive(number).withFinalStatus(Status.REMOVED);
@@ -109,7 +109,7 @@ class RestartAndRemovalTest {
         assertThat(node.belief(2)).isEqualTo(alive(2));
     }
 
-    /** Hears of {@code doubted}, and {@code answering} answers where it is said to be. */
+    /** Gossips {@code doubted} to the node and has {@code answering} acknowledge the resulting ping to that address. */
     private List<SwimOutput> verified(NodeId answering, MemberState doubted) {
         SwimOutput.Send ping = sends(SwimMessage.Ping.class, List.copyOf(node.hear(3, doubted)))
                 .get(0);
@@ -147,7 +147,10 @@ class RestartAndRemovalTest {
                 .contains(MemberState.alive(LATER, 5_000).withFinalStatus(Status.LEFT));
     }
 
-    /** Rule 4: GONE is first hand: removed with certainty, without suspicion; whatever the wall clocks say. */
+    /**
+     * {@code NodeReplaced} is firsthand evidence, so the old node is removed without suspicion and regardless of
+     * wall-clock start times.
+     */
     @ParameterizedTest(name = "born at {0} ms")
     @ValueSource(longs = {1, 5_000})
     void a_probe_answered_by_another_uid_replaces_the_old_node_immediately(long birthMillis) {
@@ -207,7 +210,7 @@ class RestartAndRemovalTest {
                         assertThat(((SwimOutput.Send) output).packet().gossip()).contains(alive(OWN)));
     }
 
-    /** Rule 3: an accusation of another run at this address is not this node's. */
+    /** A suspicion of another uid at this node's address does not apply to this node. */
     @Test
     void an_earlier_uid_at_the_own_address_gets_a_tombstone_and_is_not_refuted() {
         node.among(2, 3);
@@ -233,7 +236,7 @@ class RestartAndRemovalTest {
 
     @Test
     void without_the_uid_rule_nodes_with_the_same_address_are_treated_as_one() {
-        NodeUnderTest plain = new NodeUnderTest(
+        SwimHarness plain = new SwimHarness(
                         SwimSettings.lan(), EnumSet.complementOf(EnumSet.of(SwimRule.DISTINGUISH_UIDS)), 1, 0)
                 .among(2, 3);
 
@@ -242,7 +245,9 @@ class RestartAndRemovalTest {
         assertThat(plain.swim.incarnation()).isEqualTo(1);
     }
 
-    /** The cluster decides: REMOVED, or LEFT if the node had said that it was leaving. */
+    /**
+     * The final status is {@code LEFT} if the node had announced that it was leaving, and {@code REMOVED} otherwise.
+     */
     @ParameterizedTest(name = "leaving {0} => {1}")
     @CsvSource({"false, REMOVED", "true, LEFT"})
     void removal_by_the_cluster_is_permanent(boolean isLeaving, Status end) {
@@ -269,7 +274,7 @@ class RestartAndRemovalTest {
         assertThat(node.belief(9).status()).isEqualTo(Status.REMOVED);
     }
 
-    /** The flag goes directly to ceil(log2(n + 1)) + K nodes, and spreads. */
+    /** The leaving flag is sent directly to ceil(log2(n + 1)) + K members and also spreads by gossip. */
     @Test
     void leaving_is_sent_to_several_members_immediately_and_gossiped() {
         node.among(2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13);
@@ -337,7 +342,6 @@ class RestartAndRemovalTest {
         assertThat(only(SwimOutput.Expelled.class, node.outputs)).hasSize(1);
     }
 
-    /** Tombstones live for 24 h. */
     @Test
     void tombstones_are_kept_for_24_hours() {
         Duration minute = Duration.ofMinutes(1);
@@ -347,7 +351,7 @@ class RestartAndRemovalTest {
                 new SwimSettings.Gossip(minute, 3, 3, 1_400),
                 new SwimSettings.Exchange(
                         minute, minute, SwimSettings.lan().exchange().tombstoneLife()));
-        NodeUnderTest patient = new NodeUnderTest(slow).among(2, 3);
+        SwimHarness patient = new SwimHarness(slow).among(2, 3);
         patient.swim.remove(patient.nowNanos, node(2));
 
         patient.run(Duration.ofHours(24));
@@ -359,7 +363,7 @@ class RestartAndRemovalTest {
 
     @Test
     void without_tombstones_stale_gossip_resurrects_a_removed_node() {
-        NodeUnderTest plain = new NodeUnderTest(
+        SwimHarness plain = new SwimHarness(
                         SwimSettings.lan(), EnumSet.complementOf(EnumSet.of(SwimRule.TOMBSTONES)), 1, 0)
                 .among(2, 3);
         plain.swim.remove(plain.nowNanos, node(2));

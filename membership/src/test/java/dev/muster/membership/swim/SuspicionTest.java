@@ -1,16 +1,16 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.OWN;
-import static dev.muster.membership.swim.NodeUnderTest.SECOND;
-import static dev.muster.membership.swim.NodeUnderTest.SELF;
-import static dev.muster.membership.swim.NodeUnderTest.addressees;
-import static dev.muster.membership.swim.NodeUnderTest.alive;
-import static dev.muster.membership.swim.NodeUnderTest.changes;
-import static dev.muster.membership.swim.NodeUnderTest.message;
-import static dev.muster.membership.swim.NodeUnderTest.node;
-import static dev.muster.membership.swim.NodeUnderTest.sends;
-import static dev.muster.membership.swim.NodeUnderTest.suspect;
-import static dev.muster.membership.swim.NodeUnderTest.unreachable;
+import static dev.muster.membership.swim.SwimHarness.OWN;
+import static dev.muster.membership.swim.SwimHarness.SECOND;
+import static dev.muster.membership.swim.SwimHarness.SELF;
+import static dev.muster.membership.swim.SwimHarness.addressees;
+import static dev.muster.membership.swim.SwimHarness.alive;
+import static dev.muster.membership.swim.SwimHarness.changes;
+import static dev.muster.membership.swim.SwimHarness.message;
+import static dev.muster.membership.swim.SwimHarness.node;
+import static dev.muster.membership.swim.SwimHarness.sends;
+import static dev.muster.membership.swim.SwimHarness.suspect;
+import static dev.muster.membership.swim.SwimHarness.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.swim.SwimMessage.Packet;
@@ -23,18 +23,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** SWIM section 4.2, Lifeguard section IV.B and our own rules: from an accusation to its refutation or its end. */
+/**
+ * Tests a suspicion from its start to its refutation or timeout: SWIM section 4.2, Lifeguard section IV.B, and Muster's
+ * additional rules.
+ */
 class SuspicionTest {
     private static final Duration PERIOD = Duration.ofSeconds(1);
 
-    private final NodeUnderTest node = new NodeUnderTest();
+    private final SwimHarness node = new SwimHarness();
 
-    private static NodeUnderTest without(SwimRule... rules) {
-        return new NodeUnderTest(SwimSettings.lan(), EnumSet.complementOf(EnumSet.copyOf(List.of(rules))), 1, 0);
+    private static SwimHarness without(SwimRule... rules) {
+        return new SwimHarness(SwimSettings.lan(), EnumSet.complementOf(EnumSet.copyOf(List.of(rules))), 1, 0);
     }
 
-    /** How many seconds, rounded up to tenths, until peer 2 is unreachable. */
-    private static double secondsToUnreachable(NodeUnderTest node) {
+    /** Returns the seconds until peer 2 becomes unreachable, rounded up to tenths. */
+    private static double secondsToUnreachable(SwimHarness node) {
         long start = node.nowNanos;
         for (int tenth = 0; tenth < 1_000; tenth++) {
             if (node.belief(2).status() == Status.UNREACHABLE) {
@@ -45,7 +48,9 @@ class SuspicionTest {
         throw new AssertionError("never unreachable");
     }
 
-    /** For min 4 s, max 24 s, K = 3; the first suspecting node does not count. */
+    /**
+     * The minimum is 4 s, the maximum is 24 s, and K = 3. The first suspecting node does not count as a confirmation.
+     */
     @ParameterizedTest(name = "{0} suspecting nodes: {1} s")
     @CsvSource({"1, 24", "2, 14", "3, 8.2", "4, 4", "5, 4"})
     void each_confirmation_shortens_the_suspicion_timeout(int suspecting, double seconds) {
@@ -60,7 +65,7 @@ class SuspicionTest {
         assertThat(node.swim.count(SwimCounter.CONVICTIONS)).isEqualTo(1);
     }
 
-    /** k = 0 if n - 2 < k, and the time is the least at once. */
+    /** If n - 2 is less than K, no confirmations are expected and the minimum timeout applies from the start. */
     @ParameterizedTest(name = "{0} nodes: {1} s")
     @CsvSource({"3, 4", "4, 4", "5, 24"})
     void uses_the_minimum_timeout_if_too_few_members_can_confirm(int nodes, double seconds) {
@@ -75,7 +80,7 @@ class SuspicionTest {
         assertThat(secondsToUnreachable(node)).isEqualTo(seconds);
     }
 
-    /** Every node that receives SUSPECT starts its own timer when it first hears. */
+    /** Each node starts its own timer when it first receives the suspicion. */
     @Test
     void a_confirmation_shortens_the_timer_without_restarting_it() {
         node.among(3, 4, 5, 6);
@@ -134,7 +139,10 @@ class SuspicionTest {
                 .contains(unreachable(2, 0, 3, 4, 5, 6));
     }
 
-    /** A refutation takes max(own, accused) + 1, and the answer goes to the suspecting node at the latest with the next packet. */
+    /**
+     * A refutation sets the incarnation to max(own, suspected) + 1. It reaches the suspecting node with the next packet
+     * at the latest.
+     */
     @ParameterizedTest(name = "own {0}, accused {1} => {2}")
     @CsvSource({"0, 0, 1", "3, 3, 4", "3, 9, 10", "3, 2, 3"})
     void a_refutation_exceeds_the_suspected_incarnation(long own, long accused, long refuted) {
@@ -165,14 +173,14 @@ class SuspicionTest {
 
     @Test
     void without_the_refutation_rule_a_node_keeps_its_incarnation() {
-        NodeUnderTest plain = without(SwimRule.REFUTATION).among(2, 3);
+        SwimHarness plain = without(SwimRule.REFUTATION).among(2, 3);
 
         plain.hear(3, suspect(OWN, 0, 3));
 
         assertThat(plain.swim.incarnation()).isZero();
     }
 
-    /** Others can raise it by at most 2^20 in one step. */
+    /** One update can raise another node's incarnation by at most 2^20. */
     @Test
     void rejects_an_update_that_raises_an_incarnation_too_far_in_one_step() {
         node.among(2, 3);
@@ -206,7 +214,7 @@ class SuspicionTest {
         assertThat(outputs).anyMatch(SwimOutput.Expelled.class::isInstance);
     }
 
-    /** At most one echo for each peer and period. */
+    /** At most one echo is sent per peer and period. */
     @Test
     void a_suspect_that_has_not_refuted_is_sent_its_state_once_per_period() {
         node.among(3, 4, 5, 6);
@@ -244,13 +252,13 @@ class SuspicionTest {
 
     @Test
     void without_the_rule_there_is_no_echo() {
-        NodeUnderTest plain = without(SwimRule.ECHO).among(2, 3);
+        SwimHarness plain = without(SwimRule.ECHO).among(2, 3);
         plain.hear(3, suspect(2, 4, 3));
 
         assertThat(plain.receive(node(2), 4, new SwimMessage.Gossip())).isEmpty();
     }
 
-    /** The ack carries the acker's state of the prober. */
+    /** An ack carries the status that its sender has stored for the prober. */
     @Test
     void a_node_refutes_a_suspicion_reported_in_an_ack() {
         node.among(2, 3);
@@ -263,7 +271,7 @@ class SuspicionTest {
         assertThat(node.swim.incarnation()).isEqualTo(8);
     }
 
-    /** Suspicions age only while others are heard, with gaps of at most two periods. */
+    /** Suspicion timers advance only while packets arrive with gaps of at most two periods. */
     @Test
     void the_suspicion_timer_pauses_while_no_packets_arrive() {
         node.among(3, 4, 5, 6);
@@ -300,7 +308,7 @@ class SuspicionTest {
 
     @Test
     void without_the_live_clock_the_suspicion_timer_never_pauses() {
-        NodeUnderTest plain = without(SwimRule.LIVE_CLOCK).among(3, 4, 5, 6);
+        SwimHarness plain = without(SwimRule.LIVE_CLOCK).among(3, 4, 5, 6);
         plain.hear(3, alive(2));
         plain.hear(3, suspect(2, 0, 3, 4, 5, 6));
 
@@ -309,7 +317,7 @@ class SuspicionTest {
         assertThat(plain.belief(2).status()).isEqualTo(Status.UNREACHABLE);
     }
 
-    /** A probe is void when nothing at all was received since the ping, though at least 3 packets were expected. */
+    /** A probe is void if at least three packets were expected after the ping and none arrived from any node. */
     @Test
     void a_probe_during_which_no_packet_arrived_is_void() {
         node.knowing(2, 3, 4, 5);
@@ -332,7 +340,6 @@ class SuspicionTest {
         assertThat(node.swim.count(SwimCounter.PROBES_FAILED)).isEqualTo(1);
     }
 
-    /** A probe is void after a pause of this node. */
     @Test
     void a_probe_during_which_this_node_stalled_is_void() {
         node.knowing(2, 3);
@@ -347,7 +354,7 @@ class SuspicionTest {
 
     @Test
     void without_void_probes_total_silence_causes_a_suspicion() {
-        NodeUnderTest plain = without(SwimRule.VOID_PROBES).knowing(2, 3, 4, 5);
+        SwimHarness plain = without(SwimRule.VOID_PROBES).knowing(2, 3, 4, 5);
 
         plain.nextProbe();
         plain.run(PERIOD);
@@ -355,7 +362,7 @@ class SuspicionTest {
         assertThat(plain.swim.count(SwimCounter.PROBES_FAILED)).isEqualTo(1);
     }
 
-    /** K + 1 living peers would be enough; here twice K are asked. */
+    /** K + 1 live peers would be enough, but the node asks 2K. */
     @Test
     void a_failed_probe_asks_witnesses_that_do_not_suspect_the_target_yet() {
         node.among(3, 4, 5, 6, 7, 8, 9, 10);
@@ -418,7 +425,7 @@ class SuspicionTest {
         assertThat(node.belief(2)).isEqualTo(suspect(2, 0, 3));
     }
 
-    /** One witness probe for each target, and W = 4 at once. */
+    /** There is at most one witness probe per target, and at most four run at once. */
     @Test
     void witness_probes_are_bounded() {
         node.among(2, 3, 4, 5, 6, 7, 8);

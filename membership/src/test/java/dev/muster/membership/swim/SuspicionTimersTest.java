@@ -1,8 +1,8 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.MILLISECOND;
-import static dev.muster.membership.swim.NodeUnderTest.SECOND;
-import static dev.muster.membership.swim.NodeUnderTest.node;
+import static dev.muster.membership.swim.SwimHarness.MILLISECOND;
+import static dev.muster.membership.swim.SwimHarness.SECOND;
+import static dev.muster.membership.swim.SwimHarness.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Lifeguard section IV.B, the dynamic timeout. */
+/** Tests the dynamic suspicion timeout of Lifeguard section IV.B. */
 class SuspicionTimersTest {
     private final SuspicionTimers suspicions = new SuspicionTimers();
 

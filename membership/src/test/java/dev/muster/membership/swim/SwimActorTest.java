@@ -177,7 +177,9 @@ class SwimActorTest {
         return ControlFrame.of(codec.encode(new Packet(from, 0, new SwimMessage.Ping(9, SELF), List.of(facts))));
     }
 
-    /** A fresh listener is told the present when all that was told before has been done. */
+    /**
+     * Waits until the actor has processed all earlier messages, by adding a listener and waiting for its initial state.
+     */
     private void awaitMailRead() throws InterruptedException {
         BlockingQueue<SwimOutput> present = new LinkedBlockingQueue<>();
         actor.tell(new SwimActor.AddListener(present::add));

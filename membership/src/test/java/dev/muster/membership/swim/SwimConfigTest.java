@@ -62,7 +62,7 @@ class SwimConfigTest {
         return ConfigFactory.parseString(settings).withFallback(REFERENCE);
     }
 
-    /** For nodes on one machine. */
+    /** Returns the expected settings of the {@code local} profile. */
     private static SwimSettings local() {
         return new SwimSettings(
                 new SwimSettings.Probe(Duration.ofMillis(200), Duration.ofMillis(20), Duration.ofMillis(100), 3),
@@ -71,7 +71,7 @@ class SwimConfigTest {
                 new SwimSettings.Exchange(Duration.ofSeconds(15), Duration.ofSeconds(15), Duration.ofHours(24)));
     }
 
-    /** For nodes far apart. */
+    /** Returns the expected settings of the {@code wan} profile. */
     private static SwimSettings wan() {
         return new SwimSettings(
                 new SwimSettings.Probe(Duration.ofSeconds(3), Duration.ofMillis(300), Duration.ofSeconds(2), 3),

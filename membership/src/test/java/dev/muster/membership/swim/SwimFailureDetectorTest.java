@@ -25,8 +25,8 @@ class SwimFailureDetectorTest {
     private long nowNanos = Long.MAX_VALUE - 30 * SECOND;
 
     /**
-     * Pekko's heartbeats have come each second and have been missing for so long. φ reaches 8 after 4.6 s, so the look at
-     * 5 s is the first that finds it; {@code link-failed-after} is 15 s.
+     * Pekko's heartbeats arrive every second and then stop for the given time. φ reaches 8 after 4.6 s, so the check at
+     * 5 s is the first to detect it. {@code link-failed-after} is 15 s.
      */
     @ParameterizedTest(name = "{0}, link {1}, {2}, heartbeats missing for {3} s => {4}")
     @CsvSource({
@@ -211,7 +211,7 @@ class SwimFailureDetectorTest {
         }
     }
 
-    /** What Pekko's reaper sees at last that looks each second. */
+    /** Polls the detector every second, like Pekko's unreachable-nodes reaper, and returns the last result. */
     private boolean look(SwimFailureDetector detector, int seconds) {
         boolean isAvailable = detector.isAvailable();
         for (int second = 0; second < seconds; second++) {

@@ -1,7 +1,7 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.alive;
-import static dev.muster.membership.swim.NodeUnderTest.node;
+import static dev.muster.membership.swim.SwimHarness.alive;
+import static dev.muster.membership.swim.SwimHarness.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What follows from the size of the cluster alone. */
+/** Tests the limits and timeouts that are derived from the cluster size. */
 class SwimStateTest {
     private static SwimState clusterOf(int size, SwimSettings settings, EnumSet<SwimRule> rules) {
         SwimState state = new SwimState(alive(1), settings, rules, new SplittableRandom(1), 0);
@@ -21,7 +21,7 @@ class SwimStateTest {
         return state;
     }
 
-    /** 9 for N <= 19, 12 for N <= 53, 15 beyond. */
+    /** The limit grows logarithmically: it is 9 up to 19 nodes, 12 up to 53, and 15 from 54. */
     @ParameterizedTest(name = "{0} nodes: {1} times")
     @CsvSource({
         "1, 3",
@@ -53,7 +53,9 @@ class SwimStateTest {
         assertThat(state.retransmitLimit()).isEqualTo(12);
     }
 
-    /** max(least, twice the time in which gossip reaches all). */
+    /**
+     * The timeout is the greater of the configured minimum and twice the time that gossip needs to reach all members.
+     */
     @ParameterizedTest(name = "{0} nodes, least {1} ms: {2} ms")
     @CsvSource({
         "10, 4000, 4000",
@@ -70,24 +72,24 @@ class SwimStateTest {
 
         SwimState state = clusterOf(size, settings, EnumSet.allOf(SwimRule.class));
 
-        assertThat(state.minSuspicionTimeoutNanos() / NodeUnderTest.MILLISECOND).isEqualTo(expectedMillis);
+        assertThat(state.minSuspicionTimeoutNanos() / SwimHarness.MILLISECOND).isEqualTo(expectedMillis);
     }
 
-    /** alpha * max(1, log10 n) * T. */
+    /** The timeout is alpha * max(1, log10 n) * T, where T is the protocol period. */
     @ParameterizedTest(name = "{0} nodes: {1} ms")
     @CsvSource({"2, 4000", "10, 4000", "100, 8000", "128, 8428", "1000, 12000", "10000, 16000"})
     void without_the_refutation_time_rule_the_minimum_timeout_grows_with_log10(int size, long expectedMillis) {
         SwimState state =
                 clusterOf(size, SwimSettings.lan(), EnumSet.complementOf(EnumSet.of(SwimRule.REFUTATION_TIME)));
 
-        assertThat(state.minSuspicionTimeoutNanos() / NodeUnderTest.MILLISECOND).isEqualTo(expectedMillis);
+        assertThat(state.minSuspicionTimeoutNanos() / SwimHarness.MILLISECOND).isEqualTo(expectedMillis);
     }
 
     @Test
     void querying_an_unknown_node_creates_no_peer_record() {
         SwimState state = clusterOf(3, SwimSettings.lan(), EnumSet.allOf(SwimRule.class));
 
-        assertThat(state.probeTimeoutNanos(node(77))).isEqualTo(500 * NodeUnderTest.MILLISECOND);
+        assertThat(state.probeTimeoutNanos(node(77))).isEqualTo(500 * SwimHarness.MILLISECOND);
 
         assertThat(state.findPeer(node(77))).isNull();
     }

@@ -1,13 +1,13 @@
 package dev.muster.membership.swim;
 
-import static dev.muster.membership.swim.NodeUnderTest.OWN;
-import static dev.muster.membership.swim.NodeUnderTest.SELF;
-import static dev.muster.membership.swim.NodeUnderTest.alive;
-import static dev.muster.membership.swim.NodeUnderTest.node;
-import static dev.muster.membership.swim.NodeUnderTest.run;
-import static dev.muster.membership.swim.NodeUnderTest.sends;
-import static dev.muster.membership.swim.NodeUnderTest.suspect;
-import static dev.muster.membership.swim.NodeUnderTest.unreachable;
+import static dev.muster.membership.swim.SwimHarness.OWN;
+import static dev.muster.membership.swim.SwimHarness.SELF;
+import static dev.muster.membership.swim.SwimHarness.alive;
+import static dev.muster.membership.swim.SwimHarness.node;
+import static dev.muster.membership.swim.SwimHarness.run;
+import static dev.muster.membership.swim.SwimHarness.sends;
+import static dev.muster.membership.swim.SwimHarness.suspect;
+import static dev.muster.membership.swim.SwimHarness.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,14 +26,14 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The machine as its actor sees it: inputs, reads, bounds, and that it is deterministic. */
+/** Tests the state machine through the interface that its actor uses: inputs, queries, bounds and determinism. */
 class SwimTest {
     private static final Duration PERIOD = Duration.ofSeconds(1);
 
-    private final NodeUnderTest node = new NodeUnderTest();
+    private final SwimHarness node = new SwimHarness();
 
-    /** Feeds a node any inputs, among them what it might hear itself; returns all it did. */
-    private static List<SwimOutput> anyLife(NodeUnderTest node, long seed) {
+    /** Feeds the node random inputs, including suspicions of the node itself, and returns all outputs. */
+    private static List<SwimOutput> anyLife(SwimHarness node, long seed) {
         RandomGenerator random = new SplittableRandom(seed);
         node.among(2, 3, 4, 5, 6);
         for (int step = 0; step < 400; step++) {
@@ -61,30 +61,30 @@ class SwimTest {
     @Test
     void the_same_seed_and_inputs_give_the_same_outputs() {
         for (long seed = 0; seed < 10; seed++) {
-            List<SwimOutput> first = anyLife(new NodeUnderTest(), seed);
-            List<SwimOutput> second = anyLife(new NodeUnderTest(), seed);
+            List<SwimOutput> first = anyLife(new SwimHarness(), seed);
+            List<SwimOutput> second = anyLife(new SwimHarness(), seed);
 
             assertThat(first).as("seed %d", seed).hasSizeGreaterThan(300).isEqualTo(second);
         }
     }
 
-    /** Instants are compared by subtraction: a clock may start anywhere, and wrap. */
+    /** Instants are compared by subtraction, so the clock may start at any value and overflow. */
     @Test
     void behavior_does_not_depend_on_the_clock_origin() {
         EnumSet<SwimRule> all = EnumSet.allOf(SwimRule.class);
-        List<SwimOutput> fromZero = anyLife(new NodeUnderTest(SwimSettings.lan(), all, 1, 0), 5);
+        List<SwimOutput> fromZero = anyLife(new SwimHarness(SwimSettings.lan(), all, 1, 0), 5);
 
-        for (long start : new long[] {-1, Long.MIN_VALUE, Long.MAX_VALUE, Long.MAX_VALUE - 60 * NodeUnderTest.SECOND}) {
-            List<SwimOutput> other = anyLife(new NodeUnderTest(SwimSettings.lan(), all, 1, start), 5);
+        for (long start : new long[] {-1, Long.MIN_VALUE, Long.MAX_VALUE, Long.MAX_VALUE - 60 * SwimHarness.SECOND}) {
+            List<SwimOutput> other = anyLife(new SwimHarness(SwimSettings.lan(), all, 1, start), 5);
             assertThat(other).as("start %d", start).isEqualTo(fromZero);
         }
     }
 
-    /** Whatever was heard: a tick when it is due moves the next one on, in a few ticks at most. */
+    /** After any inputs, a due tick must advance the next deadline within a few ticks. */
     @Test
     void ticks_at_their_due_time_always_make_progress() {
         for (long seed = 0; seed < 3; seed++) {
-            NodeUnderTest any = new NodeUnderTest();
+            SwimHarness any = new SwimHarness();
             anyLife(any, seed);
             long start = any.nowNanos;
             long previous = start - 1;
@@ -96,13 +96,13 @@ class SwimTest {
                 previous = any.nowNanos;
                 any.swim.tick(any.nowNanos);
             }
-            assertThat(any.nowNanos - start).as("seed %d", seed).isGreaterThan(500 * NodeUnderTest.SECOND);
+            assertThat(any.nowNanos - start).as("seed %d", seed).isGreaterThan(500 * SwimHarness.SECOND);
         }
     }
 
     @Test
     void a_tick_that_comes_early_is_harmless() {
-        NodeUnderTest early = new NodeUnderTest();
+        SwimHarness early = new SwimHarness();
         early.among(2, 3, 4);
         for (int tick = 0; tick < 100; tick++) {
             early.after(Duration.ofMillis(7));
@@ -112,15 +112,14 @@ class SwimTest {
         assertThat(early.swim.localHealth()).isZero();
     }
 
-    /** Each node's first tick is staggered over the interval. */
     @Test
     void first_probes_are_spread_over_the_period() {
         TreeSet<Long> tenths = new TreeSet<>();
         for (long seed = 0; seed < 200; seed++) {
-            NodeUnderTest any = new NodeUnderTest(SwimSettings.lan(), EnumSet.allOf(SwimRule.class), seed, 0);
+            SwimHarness any = new SwimHarness(SwimSettings.lan(), EnumSet.allOf(SwimRule.class), seed, 0);
             any.knowing(2);
             any.nextProbe();
-            tenths.add(any.nowNanos / (100 * NodeUnderTest.MILLISECOND));
+            tenths.add(any.nowNanos / (100 * SwimHarness.MILLISECOND));
         }
 
         assertThat(tenths).hasSize(10);
@@ -232,7 +231,7 @@ class SwimTest {
                 .isEqualTo(6);
     }
 
-    /** A stranger that pings does not use up what is to be sent to members. */
+    /** Pings from an unknown node must not use up the transmit counts of updates meant for members. */
     @Test
     void unknown_nodes_receive_no_queued_gossip() {
         node.among(2, 3);
@@ -273,7 +272,7 @@ class SwimTest {
             outputs.addAll(
                     swim.receive(0, new Packet(peer, 1, new SwimMessage.IndirectPing(-1, peers.get(3)), List.of())));
         }
-        for (long now = swim.nextTickNanos(); now < 5 * NodeUnderTest.SECOND; now = swim.nextTickNanos()) {
+        for (long now = swim.nextTickNanos(); now < 5 * SwimHarness.SECOND; now = swim.nextTickNanos()) {
             outputs.addAll(swim.tick(now));
         }
 
@@ -289,7 +288,7 @@ class SwimTest {
     void rejects_members_beyond_the_limit() {
         for (int number = 2; number < MemberTable.MAX_MEMBERS + 12; number += 64) {
             MemberState[] facts = IntStream.range(number, number + 64)
-                    .mapToObj(NodeUnderTest::alive)
+                    .mapToObj(SwimHarness::alive)
                     .toArray(MemberState[]::new);
             node.swim.receive(0, new Packet(node(2), 0, new SwimMessage.Gossip(), List.of(facts)));
         }
@@ -301,7 +300,7 @@ class SwimTest {
         assertThat(node.swim.count(SwimCounter.MEMBERS_REFUSED)).isPositive();
     }
 
-    /** One of each permitted subclass, so that none is forgotten in the dispatch. */
+    /** Sends every permitted message type, so that none can be missing from the dispatch. */
     @Test
     void handles_every_message_type_from_members_and_unknown_senders() {
         node.among(2, 3);

@@ -117,7 +117,7 @@ class FrameTest {
         assertThat(refused).isBetween(4_000, 5_000);
     }
 
-    /** Any exception but a refusal fails the test. */
+    /** Returns whether the frame is valid. Any exception other than {@link MalformedFrameException} fails the test. */
     private static boolean readOrRefuse(byte[] bytes) {
         try {
             FrameReader reader = new FrameReader(bytes, 1);

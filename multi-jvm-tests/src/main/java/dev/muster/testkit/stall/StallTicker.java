@@ -47,7 +47,7 @@ public final class StallTicker implements AutoCloseable {
         long nextHeartbeatNanos = System.nanoTime();
         while (!isClosed) {
             long dueNanos = System.nanoTime() + PERIOD_NANOS;
-            long nowNanos = sleepUntil(dueNanos);
+            long nowNanos = sleepAndGetWakeTimeNanos(dueNanos);
             if (nowNanos - dueNanos >= STALL_THRESHOLD.toNanos()) {
                 listener.onStall(dueNanos, nowNanos - dueNanos);
             }
@@ -58,7 +58,7 @@ public final class StallTicker implements AutoCloseable {
         }
     }
 
-    private long sleepUntil(long dueNanos) {
+    private long sleepAndGetWakeTimeNanos(long dueNanos) {
         long nowNanos = System.nanoTime();
         while (nowNanos - dueNanos < 0 && !isClosed) {
             LockSupport.parkNanos(dueNanos - nowNanos);

@@ -9,7 +9,10 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
-/** Three callers read and replace a real {@link CellState}, with the steps that {@link Cell} takes. */
+/**
+ * One simulation run in which three callers read and replace a real {@link CellState}, using the same steps as
+ * {@link Cell}.
+ */
 final class CellRun {
     private final SplittableRandom random;
     private final Defect defect;

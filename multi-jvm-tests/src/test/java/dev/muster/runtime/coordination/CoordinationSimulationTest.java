@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Stands in this module for the kit's checker of linearizability. */
+/** Simulates locks and cells. It is in this module because it needs the test kit's linearizability checker. */
 class CoordinationSimulationTest {
     private static final int FEW_SEEDS = 1_000;
     private static final int SEEDS = 10_000;

@@ -1,6 +1,6 @@
 package dev.muster.runtime.coordination;
 
-/** What a simulation does wrong on purpose, to show that it would notice. */
+/** A bug that is injected on purpose, to show that the simulation detects it. */
 enum Defect {
     NONE,
     STORE_HAS_NO_FENCE,

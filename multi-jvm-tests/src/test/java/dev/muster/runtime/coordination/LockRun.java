@@ -13,8 +13,9 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Three nodes with two callers each contend through the real {@link NodeClaims} and {@link LockState}, while nodes lose their leases and are replaced,
- * and the clock jumps. In the history a lock is a register that its holder sets from "free" to its own name and back.
+ * One simulation run in which three nodes with two callers each contend for a lock through the real {@link NodeClaims}
+ * and {@link LockState}, while nodes lose their leases and are replaced, and the clock jumps. The history models the
+ * lock as a register that its holder sets from "free" to its own name and back.
  */
 final class LockRun {
     private final SplittableRandom random;
@@ -93,7 +94,7 @@ final class LockRun {
             entity.after(2, this::acquire);
         }
 
-        /** Killed, paused or cut off: it comes back in time, or another run takes its place. */
+        /** Simulates a kill, pause or partition. The node either recovers in time or is replaced by a new node. */
         void fallSilent() {
             if (isSilent) {
                 return;

@@ -12,9 +12,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/** A model of one durable entity in virtual time: messages are lost, doubled and late, and the entity moves while it writes. */
+/**
+ * Models one durable entity in virtual time. Messages are lost, duplicated and delayed, and the entity changes owner
+ * during writes.
+ */
 final class SimulatedEntity<S> {
-    /** Nothing goes wrong from then on. */
+    /** The virtual time after which no more faults are injected. */
     static final long CALM = 1500;
 
     private static final long END = 20_000;
@@ -62,7 +65,7 @@ final class SimulatedEntity<S> {
         agenda.add(new Step(now + delay, ++order, action));
     }
 
-    /** Runs until nothing is left to do, and checks the history. */
+    /** Runs until no steps remain, then checks that the history is linearizable. */
     void run() {
         while (!agenda.isEmpty()) {
             Step step = agenda.remove();
@@ -80,7 +83,7 @@ final class SimulatedEntity<S> {
         }
     }
 
-    /** Has the entity change its state. One of the two callbacks follows, once. */
+    /** Sends a state change to the entity. Exactly one of the two callbacks is called, once. */
     void ask(UnaryOperator<S> change, Consumer<S> answered, Runnable timedOut) {
         CompletableFuture<Optional<S>> outcome = new CompletableFuture<>();
         Consumer<Optional<S>> end = result -> {

@@ -26,8 +26,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
 /**
- * On each node one caller takes locks and one changes cells. In the history a lock is a register that its holder sets from "free" to its own name and
- * back. There are several of each, so that every node hosts some.
+ * Runs two callers per node: one takes locks and one updates cells. The history models a lock as a register that its
+ * holder sets from "free" to its own name and back. There are several locks and cells, so that every node hosts some.
  */
 final class Contenders implements AutoCloseable {
     private static final int NAMES = 8;
@@ -53,7 +53,7 @@ final class Contenders implements AutoCloseable {
         }
     }
 
-    /** Waits until every caller has succeeded some more times. */
+    /** Waits until every caller has succeeded 50 more times, or one has terminated. */
     void awaitProgress() {
         successes.forEach(count -> count.set(0));
         cluster.await(
@@ -79,18 +79,19 @@ final class Contenders implements AutoCloseable {
                         boolean hasSucceeded =
                                 attempt.test(ThreadLocalRandom.current().nextInt(NAMES));
                         count.addAndGet(hasSucceeded ? 1 : 0);
-                        LockSupport.parkNanos(hasSucceeded ? 5_000_000 : 100_000_000); // keeps the history short
+                        LockSupport.parkNanos(hasSucceeded ? 5_000_000 : 100_000_000); // Keeps the history short.
                     }
                 },
                 threads));
     }
 
-    /** A lock counts as held from its grant until the last question that {@code isHeld} answers with yes. */
+    /** A lock counts as held from its grant until the last call of {@code isHeld} that returns true. */
     private boolean lock(ClusterNode on, String name) {
         String caller = on.name() + "-" + numbers.incrementAndGet();
         long earlier = tokens.getOrDefault(name, 0L);
         long acquiring = history.invoke(caller, new Operation.CompareAndSet(name, "free", caller));
-        Optional<Long> token = tried(() -> on.call(node -> Holder.acquire(node, name, Duration.ofSeconds(1))));
+        Optional<Long> token =
+                tried(() -> on.call(node -> CoordinationSetup.acquire(node, name, Duration.ofSeconds(1))));
         if (token.isEmpty()) {
             history.fail(acquiring, "not acquired");
             return false;
@@ -102,7 +103,7 @@ final class Contenders implements AutoCloseable {
         boolean isHeld = isHeld(on, name);
         if (isHeld) {
             history.ok(acquiring, new Result.Swapped());
-            LockSupport.parkNanos(5_000_000); // the work under the lock
+            LockSupport.parkNanos(5_000_000); // Simulates work under the lock.
             long late = history.invoke(caller, release);
             boolean isStillHeld = isHeld(on, name);
             history.ok(isStillHeld ? late : early, new Result.Swapped());
@@ -112,14 +113,15 @@ final class Contenders implements AutoCloseable {
             history.fail(early, "never held");
         }
         tried(() -> on.call(node -> {
-            Holder.lock(name).close();
+            CoordinationSetup.lock(name).close();
             return true;
         }));
         return isHeld;
     }
 
     private static boolean isHeld(ClusterNode on, String name) {
-        return tried(() -> on.<Boolean>call(node -> Holder.lock(name).isHeld())).orElse(false);
+        return tried(() -> on.<Boolean>call(node -> CoordinationSetup.lock(name).isHeld()))
+                .orElse(false);
     }
 
     private boolean replace(ClusterNode on, String name) {

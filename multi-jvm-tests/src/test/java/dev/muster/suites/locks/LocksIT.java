@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Locks, leaders and cells between real processes. */
-@ClusterTest(nodes = 3, setup = Holder.class)
+/** Tests locks, leader election and cells across real processes. */
+@ClusterTest(nodes = 3, setup = CoordinationSetup.class)
 class LocksIT {
     private static final Duration LONG_PAUSE = Duration.ofSeconds(30);
 
@@ -31,7 +31,7 @@ class LocksIT {
     void lock_and_leadership_of_a_killed_node_pass_to_other_nodes(Cluster cluster) {
         ClusterNode holder = cluster.node("n3");
         long token = holdAndLead(cluster, holder);
-        long term = holder.call(node -> Holder.term().token());
+        long term = holder.call(node -> CoordinationSetup.term().token());
 
         holder.kill();
 
@@ -47,8 +47,9 @@ class LocksIT {
         ClusterNode holder = cluster.node("n3");
         ClusterNode next = cluster.node("n2");
         holdAndLead(cluster, holder);
-        long term = holder.call(node -> Holder.term().token());
-        assertThat(holder.<Boolean>call(node -> Holder.lock("bills").isHeld() && Holder.bill(url)))
+        long term = holder.call(node -> CoordinationSetup.term().token());
+        assertThat(holder.<Boolean>call(
+                        node -> CoordinationSetup.lock("bills").isHeld() && CoordinationSetup.bill(url)))
                 .isTrue();
 
         try (Contenders contenders = new Contenders(cluster, history)) {
@@ -56,13 +57,18 @@ class LocksIT {
             pauseBetweenWrites(holder);
             acquire(next);
             awaitTermAfter(cluster, term);
-            cluster.during("the next holder writes", LONG_PAUSE, () -> next.call(node -> Holder.bill(url)));
+            cluster.during("the next holder writes", LONG_PAUSE, () -> next.call(node -> CoordinationSetup.bill(url)));
             holder.resume();
 
             assertThat(holder.<List<Boolean>>call(node -> List.of(
-                            Holder.lock("bills").isHeld(), !Holder.term().isOver(), Holder.bill(url))))
+                            CoordinationSetup.lock("bills").isHeld(),
+                            !CoordinationSetup.term().isOver(),
+                            CoordinationSetup.bill(url))))
                     .containsOnly(false);
-            cluster.await("its subject is closed", Cluster.PATIENCE, () -> holder.call(node -> !Holder.hasSubject()));
+            cluster.await(
+                    "its subject is closed",
+                    Cluster.PATIENCE,
+                    () -> holder.call(node -> !CoordinationSetup.hasSubject()));
             replace(cluster, holder);
             contenders.awaitProgress();
         }
@@ -71,7 +77,7 @@ class LocksIT {
 
     @Test
     @Tag("chaos")
-    @ClusterTest(nodes = 3, setup = Holder.class, faults = FaultKind.CLOCK)
+    @ClusterTest(nodes = 3, setup = CoordinationSetup.class, faults = FaultKind.CLOCK)
     void histories_are_linearizable_while_clocks_jump_and_each_node_is_killed(Cluster cluster, History history) {
         cluster.awaitAllUp();
         try (Contenders contenders = new Contenders(cluster, history)) {
@@ -90,7 +96,7 @@ class LocksIT {
 
     @Test
     @Tag("chaos")
-    @ClusterTest(nodes = 3, setup = Holder.class, faults = FaultKind.CUT)
+    @ClusterTest(nodes = 3, setup = CoordinationSetup.class, faults = FaultKind.CUT)
     void histories_are_linearizable_during_one_way_partitions(Cluster cluster, History history) {
         cluster.awaitAllUp();
         ClusterNode victim = cluster.node("n3");
@@ -104,9 +110,10 @@ class LocksIT {
                 contenders.awaitProgress();
                 others.forEach(cut);
                 acquire(others.get(0));
-                assertThat(victim.<Boolean>call(node -> Holder.lock("bills").isHeld()))
+                assertThat(victim.<Boolean>call(
+                                node -> CoordinationSetup.lock("bills").isHeld()))
                         .isFalse();
-                others.get(0).run(node -> Holder.lock("bills").close());
+                others.get(0).run(node -> CoordinationSetup.lock("bills").close());
                 cluster.network().heal();
                 replace(cluster, victim);
             }
@@ -117,37 +124,40 @@ class LocksIT {
 
     @Test
     @Tag("chaos")
-    @ClusterTest(nodes = 2, setup = Holder.class)
+    @ClusterTest(nodes = 2, setup = CoordinationSetup.class)
     void the_oldest_candidate_succeeds_a_leaving_leader_even_if_another_waited_longer(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode leader = cluster.node("n2");
         ClusterNode oldest = cluster.node("n1");
         ClusterNode youngest = cluster.start();
         cluster.awaitAllUp();
-        leader.run(Holder::lead);
-        cluster.await("it leads", Cluster.PATIENCE, () -> leader.call(node -> Holder.hasSubject()));
+        leader.run(CoordinationSetup::lead);
+        cluster.await("it leads", Cluster.PATIENCE, () -> leader.call(node -> CoordinationSetup.hasSubject()));
         for (ClusterNode candidate : List.of(youngest, oldest)) {
-            candidate.run(Holder::lead);
+            candidate.run(CoordinationSetup::lead);
             cluster.during(
-                    "a candidate waits", Duration.ofSeconds(3), () -> candidate.call(node -> !Holder.hasSubject()));
+                    "a candidate waits",
+                    Duration.ofSeconds(3),
+                    () -> candidate.call(node -> !CoordinationSetup.hasSubject()));
         }
 
         leader.stop();
 
-        cluster.await("the oldest leads", Cluster.PATIENCE, () -> oldest.call(node -> Holder.hasSubject()));
-        assertThat(youngest.<Boolean>call(node -> Holder.term() == null)).isTrue();
+        cluster.await("the oldest leads", Cluster.PATIENCE, () -> oldest.call(node -> CoordinationSetup.hasSubject()));
+        assertThat(youngest.<Boolean>call(node -> CoordinationSetup.term() == null))
+                .isTrue();
     }
 
     private static long holdAndLead(Cluster cluster, ClusterNode holder) {
         cluster.awaitAllUp();
-        holder.run(Holder::lead);
-        cluster.await("it leads", Cluster.PATIENCE, () -> holder.call(node -> Holder.hasSubject()));
-        cluster.nodes("n1", "n2").forEach(other -> other.run(Holder::lead));
+        holder.run(CoordinationSetup::lead);
+        cluster.await("it leads", Cluster.PATIENCE, () -> holder.call(node -> CoordinationSetup.hasSubject()));
+        cluster.nodes("n1", "n2").forEach(other -> other.run(CoordinationSetup::lead));
         return acquire(holder);
     }
 
     private static long acquire(ClusterNode on) {
-        return on.call(node -> Holder.acquire(node, "bills", Cluster.PATIENCE));
+        return on.call(node -> CoordinationSetup.acquire(node, "bills", Cluster.PATIENCE));
     }
 
     private static void awaitTermAfter(Cluster cluster, long token) {
@@ -155,13 +165,16 @@ class LocksIT {
                 "one of the others leads",
                 Cluster.PATIENCE,
                 () -> cluster.nodes("n1", "n2").stream()
-                                .filter(other -> other.call(node ->
-                                        Holder.hasSubject() && Holder.term().token() > token))
+                                .filter(other -> other.call(node -> CoordinationSetup.hasSubject()
+                                        && CoordinationSetup.term().token() > token))
                                 .count()
                         == 1);
     }
 
-    /** A process that stands still inside a write keeps the embedded store locked for all. */
+    /**
+     * Pauses the node between writes, because a process paused inside a write keeps the embedded store locked for all
+     * nodes.
+     */
     private static void pauseBetweenWrites(ClusterNode victim) throws SQLException {
         String file = victim.call(node -> node.settings()
                 .storage()

@@ -11,7 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class SerializationDiagnosticsTest {
-    /** Makes every lambda that uses it capture the test itself. */
+    /** An instance field, so that a lambda that uses it captures the test instance. */
     private final String greeting = "hello";
 
     private record Holder(String name, Object held) implements Serializable {}
@@ -60,7 +60,7 @@ class SerializationDiagnosticsTest {
         long number = 3;
         RemoteCall<Tally, String> call = tally -> words + " " + number + " " + tally.add(number);
 
-        @SuppressWarnings("unchecked") // what was written is what is read
+        @SuppressWarnings("unchecked") // Deserialization returns the type that was serialized.
         RemoteCall<Tally, String> copy =
                 (RemoteCall<Tally, String>) ControlSerializer.deserialize(ControlSerializer.serialize(call, "a call"));
 

@@ -24,17 +24,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What passes a filter and what does not, between actor systems of this JVM. */
+/** Tests which messages the filter passes and drops between actor systems in this JVM. */
 @Timeout(240)
 @Tag("slow")
 class ArteryFilterTest {
     private static final long PATIENCE_SECONDS = 60;
-    /** How long nothing must come: many times what a message takes. */
+    /** How long to check that no message arrives; many times the normal delivery time. */
     private static final long QUIET_MILLIS = 500;
 
     private final List<Peer> peers = new ArrayList<>();
 
-    /** Takes Artery's control stream, as the frames of SWIM do. */
+    /** A message that uses Artery's control stream, as SWIM frames do. */
     private record Urgent(String text) implements PriorityMessage, Serializable {}
 
     private record Peer(ExtendedActorSystem system, ActorRef inbox, BlockingQueue<String> received) {
@@ -181,7 +181,7 @@ class ArteryFilterTest {
         assertPasses(late, one);
     }
 
-    /** An earlier message that waited for a handshake may come first. */
+    /** Skips other messages, because an earlier one that was waiting for a handshake may arrive first. */
     private static void assertPasses(Peer from, Peer to) throws InterruptedException {
         for (Serializable message : List.of("passes", new Urgent("passes"))) {
             from.send(to, message);

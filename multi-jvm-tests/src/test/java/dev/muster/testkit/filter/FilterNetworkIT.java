@@ -21,7 +21,7 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Cuts that the nodes make themselves, between three JVMs. */
+/** Tests cuts that the nodes' own Artery filters apply, across three JVMs. */
 @Tag("chaos")
 @ClusterTest(
         nodes = 3,
@@ -34,7 +34,7 @@ class FilterNetworkIT {
     private static final Direction THERE = new Direction("n1", "n2");
     private static final Duration QUIET = Duration.ofSeconds(1);
 
-    /** In a node's JVM: what its inbox received. */
+    /** The messages that the inbox in this node's JVM has received. */
     private static final BlockingQueue<String> RECEIVED = new LinkedBlockingQueue<>();
 
     @Test
@@ -71,7 +71,7 @@ class FilterNetworkIT {
         cluster.awaitAllUp();
     }
 
-    /** The kit's nodes are there already: the network takes them as they are. */
+    /** Attaches a filter network to the running nodes, using their existing ports. */
     private static FilterNetwork networkOf(Cluster cluster) {
         Iterator<Integer> ports = cluster.nodes().stream()
                 .map(node -> Integer.valueOf(node.address().replaceFirst(".*:", "")))

@@ -5,7 +5,7 @@ import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.Terminated;
 
-/** Puts what it receives into a queue, as text; watches each {@link ActorRef} that it is sent. */
+/** Adds each received message to a queue as text, and watches each {@link ActorRef} that it receives. */
 final class Inbox extends AbstractActor {
     private final BlockingQueue<String> received;
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ChecksTest {
     @Test
     void each_check_examines_its_own_operations_and_reports_their_count() {
-        Sketch history = new Sketch()
+        HistoryBuilder history = new HistoryBuilder()
                 .write(1, 2, "a", "x")
                 .read(3, 4, "a", "x")
                 .add(5, 6, "a", 1)
@@ -33,7 +33,7 @@ class ChecksTest {
 
     @Test
     void a_violation_fails_with_its_evidence() {
-        Sketch history = new Sketch().add(1, 2, "a", 1).count(7, 8, "a", 9);
+        HistoryBuilder history = new HistoryBuilder().add(1, 2, "a", 1).count(7, 8, "a", 9);
 
         Report report = Checks.all(history.transcript());
 
@@ -46,7 +46,7 @@ class ChecksTest {
 
     @Test
     void an_inconclusive_check_fails_with_its_reason() {
-        Sketch history = new Sketch().add(1, 2, "a", 1);
+        HistoryBuilder history = new HistoryBuilder().add(1, 2, "a", 1);
 
         Report report = Checks.all(history.transcript(), Expectations.eventual());
 
@@ -57,7 +57,7 @@ class ChecksTest {
 
     @Test
     void a_history_without_a_read_proves_nothing() {
-        Sketch history = new Sketch()
+        HistoryBuilder history = new HistoryBuilder()
                 .write(1, 2, "a", "x")
                 .add(3, 4, "a", 1)
                 .put(5, 6, "a", "e")
@@ -77,14 +77,14 @@ class ChecksTest {
 
     @Test
     void registers_not_expected_to_be_linearizable_are_not_searched() {
-        Report report = Checks.all(new Sketch().transcript(), Expectations.eventual());
+        Report report = Checks.all(new HistoryBuilder().transcript(), Expectations.eventual());
 
         assertThat(report.verdicts()).extracting(Verdict::check).doesNotContain("register");
     }
 
     @Test
     void long_evidence_is_truncated_and_counted() {
-        Sketch history = new Sketch();
+        HistoryBuilder history = new HistoryBuilder();
         for (int i = 1; i <= 25; i++) {
             history.count(i, i, "a", 1);
         }

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CounterRangeCheckerTest {
-    private final Sketch history = new Sketch();
+    private final HistoryBuilder history = new HistoryBuilder();
 
     @Test
     void a_read_after_acknowledged_adds_is_their_sum() {

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The search against a plain one that tries every order. */
+/** Compares the linearization search with a brute-force search over all orders. */
 class LinearizationLawTest {
     private static final int SEEDS = 30_000;
 

@@ -14,7 +14,7 @@ class LostWriteCheckerTest {
     private static final Expectations SESSION =
             Expectations.eventual().withSets(Consistency.SESSION).withRegisters(Consistency.SESSION);
 
-    private final Sketch history = new Sketch();
+    private final HistoryBuilder history = new HistoryBuilder();
 
     @Test
     void an_acknowledged_element_is_in_every_later_read() {
@@ -181,7 +181,7 @@ class LostWriteCheckerTest {
 
     @Test
     void many_calls_on_one_register_with_few_values_are_checked_quickly() {
-        Sketch sketch = new Sketch();
+        HistoryBuilder sketch = new HistoryBuilder();
         for (int i = 0; i < 20_000; i += 2) {
             sketch.write(10L * i, 10L * i + 5, "a", "v" + i % 7);
             sketch.read(10L * i + 10, 10L * i + 15, "b", "v" + i % 7);

@@ -26,7 +26,7 @@ class OwnershipDefectsTest {
         SWAPPED_MESSAGES("out of order: ", SimulatedOwnership::swapTwo);
 
         private final String evidence;
-        /** A lambda without state. */
+        /** The lambda is stateless. */
         @SuppressWarnings("ImmutableEnumChecker")
         private final Consumer<SimulatedOwnership> plant;
 
@@ -39,7 +39,7 @@ class OwnershipDefectsTest {
     @Test
     void a_fenced_entity_that_reports_failures_accurately_passes() {
         for (long seed = 0; seed < SEEDS; seed++) {
-            Sketch history = new Sketch();
+            HistoryBuilder history = new HistoryBuilder();
             new SimulatedOwnership(seed, history).run(STEPS);
 
             Report report = Checks.all(history.transcript());
@@ -54,7 +54,7 @@ class OwnershipDefectsTest {
     @EnumSource
     void a_planted_defect_is_always_found(Defect defect) {
         for (long seed = 0; seed < SEEDS; seed++) {
-            Sketch history = new Sketch();
+            HistoryBuilder history = new HistoryBuilder();
             SimulatedOwnership ownership = new SimulatedOwnership(seed, history);
             int before = new SplittableRandom(seed).nextInt(STEPS);
             ownership.run(before);

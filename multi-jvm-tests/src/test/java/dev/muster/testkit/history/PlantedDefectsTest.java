@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs of correct objects pass; with one defect somewhere in the middle they do not, and the evidence names it. */
+/**
+ * Tests that histories of correct objects pass, and that a defect injected mid-run is detected and named in the
+ * evidence.
+ */
 class PlantedDefectsTest {
     private static final int PASSING_SEEDS = 200;
     private static final int SEEDS = 60;
@@ -17,7 +20,7 @@ class PlantedDefectsTest {
     private static final Operation READ_COUNTER = new Operation.CounterRead("k");
     private static final Operation READ_SET = new Operation.SetRead("s");
     private static final Operation READ_REGISTER = new Operation.RegisterRead("r");
-    /** More than all the random adds together, so that none of unknown outcome can stand for it. */
+    /** Larger than the sum of all random additions, so that additions with an unknown outcome cannot account for it. */
     private static final long LARGE = 1_000_000;
 
     private enum Defect {
@@ -65,7 +68,7 @@ class PlantedDefectsTest {
         });
 
         private final String evidence;
-        /** A lambda without state. */
+        /** The lambda is stateless. */
         @SuppressWarnings("ImmutableEnumChecker")
         private final Consumer<SimulatedObjects> plant;
 
@@ -78,7 +81,7 @@ class PlantedDefectsTest {
     @Test
     void correct_objects_pass_every_check() {
         for (long seed = 0; seed < PASSING_SEEDS; seed++) {
-            Sketch history = new Sketch();
+            HistoryBuilder history = new HistoryBuilder();
             SimulatedObjects objects = new SimulatedObjects(seed, history);
             objects.run(STEPS);
             objects.drain();
@@ -95,7 +98,7 @@ class PlantedDefectsTest {
     @EnumSource
     void a_planted_defect_is_always_found(Defect defect) {
         for (long seed = 0; seed < SEEDS; seed++) {
-            Sketch history = new Sketch();
+            HistoryBuilder history = new HistoryBuilder();
             SimulatedObjects objects = new SimulatedObjects(seed, history);
             int before = new SplittableRandom(seed).nextInt(STEPS);
             objects.run(before);
@@ -115,7 +118,7 @@ class PlantedDefectsTest {
     @EnumSource(names = {"LOST_WRITE", "STALE_READ", "READ_OF_NOTHING_WRITTEN"})
     void the_linearization_search_alone_detects_register_defects(Defect defect) {
         for (long seed = 0; seed < SEEDS; seed++) {
-            Sketch history = new Sketch();
+            HistoryBuilder history = new HistoryBuilder();
             SimulatedObjects objects = new SimulatedObjects(seed, history);
             objects.run(STEPS / 4);
             objects.drain();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class RegisterTest {
     private static final int STATES = 10_000;
 
-    private final Sketch history = new Sketch();
+    private final HistoryBuilder history = new HistoryBuilder();
 
     @Test
     void reads_concurrent_with_a_write_may_see_it_or_not_but_never_regress() {
@@ -74,7 +74,8 @@ class RegisterTest {
         history.ok(3, 8, "b", swap("x", "z"), new Result.Mismatch()).read(9, 10, "a", "y");
         assertValid(verdict());
 
-        Sketch both = new Sketch().write(1, 2, "a", "x").ok(3, 8, "a", swap("x", "y"), new Result.Swapped());
+        HistoryBuilder both =
+                new HistoryBuilder().write(1, 2, "a", "x").ok(3, 8, "a", swap("x", "y"), new Result.Swapped());
         both.ok(3, 8, "b", swap("x", "z"), new Result.Swapped());
         assertViolated(Checks.registers(both.transcript(), STATES)).contains("swapped cannot be ordered");
     }

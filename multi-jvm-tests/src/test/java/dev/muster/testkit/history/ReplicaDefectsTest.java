@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Replicas that are late pass, as long as they agree once they have settled; with a defect they do not. */
+/** Tests that lagging replicas pass if they eventually converge, and that defective replicas fail. */
 class ReplicaDefectsTest {
     private static final int SEEDS = 100;
     private static final int STEPS = 150;
@@ -16,7 +16,7 @@ class ReplicaDefectsTest {
     void replicas_that_settle_pass(Consistency consistency) {
         Expectations expected = Expectations.eventual().withSets(consistency).withCounters(consistency);
         for (long seed = 0; seed < SEEDS; seed++) {
-            Sketch history = new Sketch();
+            HistoryBuilder history = new HistoryBuilder();
             SimulatedReplicas replicas = new SimulatedReplicas(seed, history);
             replicas.run(STEPS);
             replicas.settle();
@@ -33,7 +33,7 @@ class ReplicaDefectsTest {
 
     @Test
     void lagging_replicas_are_not_linearizable() {
-        Sketch history = new Sketch();
+        HistoryBuilder history = new HistoryBuilder();
         SimulatedReplicas replicas = new SimulatedReplicas(1, history);
         replicas.run(STEPS);
         replicas.settle();
@@ -44,7 +44,7 @@ class ReplicaDefectsTest {
     @Test
     void detects_a_replica_that_loses_updates() {
         for (long seed = 0; seed < SEEDS; seed++) {
-            Sketch history = new Sketch();
+            HistoryBuilder history = new HistoryBuilder();
             SimulatedReplicas replicas = new SimulatedReplicas(seed, history);
             replicas.run(STEPS);
             replicas.perform(0, new Operation.CounterAdd("k", 1_000_000));
@@ -61,7 +61,7 @@ class ReplicaDefectsTest {
     @Test
     void detects_a_replica_that_resurrects_removed_elements() {
         for (long seed = 0; seed < SEEDS; seed++) {
-            Sketch history = new Sketch();
+            HistoryBuilder history = new HistoryBuilder();
             SimulatedReplicas replicas = new SimulatedReplicas(seed, history);
             replicas.run(STEPS);
             replicas.perform(0, new Operation.SetAdd("s", "planted"));
@@ -79,7 +79,7 @@ class ReplicaDefectsTest {
     @Test
     void a_replica_that_counts_twice_is_found() {
         for (long seed = 0; seed < SEEDS; seed++) {
-            Sketch history = new Sketch();
+            HistoryBuilder history = new HistoryBuilder();
             SimulatedReplicas replicas = new SimulatedReplicas(seed, history);
             replicas.run(STEPS);
             replicas.perform(0, new Operation.CounterAdd("k", 1_000_000));
@@ -90,7 +90,7 @@ class ReplicaDefectsTest {
         }
     }
 
-    private static void assertFound(long seed, Sketch history, String... evidence) {
+    private static void assertFound(long seed, HistoryBuilder history, String... evidence) {
         Report report = Checks.all(history.transcript(), Expectations.eventual());
 
         assertThat(report.isValid()).as("seed %d", seed).isFalse();

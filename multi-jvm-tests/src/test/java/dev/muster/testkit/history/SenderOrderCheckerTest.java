@@ -7,7 +7,7 @@ import static dev.muster.testkit.history.Verdicts.assertViolated;
 import org.junit.jupiter.api.Test;
 
 class SenderOrderCheckerTest {
-    private final Sketch history = new Sketch();
+    private final HistoryBuilder history = new HistoryBuilder();
     private long instants;
 
     @Test

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class SetReadCheckerTest {
-    private final Sketch history = new Sketch();
+    private final HistoryBuilder history = new HistoryBuilder();
 
     @ParameterizedTest
     @EnumSource
@@ -62,7 +62,8 @@ class SetReadCheckerTest {
         history.put(1, 5, "a", "x").remove(2, 6, "b", "x").elements(7, 8, "c", "x");
         assertValid(verdict(LINEARIZABLE));
 
-        Sketch other = new Sketch().put(1, 5, "a", "x").remove(2, 6, "b", "x").elements(7, 8, "c");
+        HistoryBuilder other =
+                new HistoryBuilder().put(1, 5, "a", "x").remove(2, 6, "b", "x").elements(7, 8, "c");
         assertValid(Checks.sets(other.transcript(), LINEARIZABLE));
     }
 

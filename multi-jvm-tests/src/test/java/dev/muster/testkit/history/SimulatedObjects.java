@@ -8,8 +8,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A counter, a set and a register that are linearizable, under clients whose operations overlap, whose requests are
- * refused, lost or late, and whose answers are lost.
+ * Simulates a linearizable counter, set and register with concurrent clients. Requests may be rejected, lost or
+ * delayed, and replies may be lost.
  */
 final class SimulatedObjects {
     private static final int CLIENTS = 4;
@@ -28,7 +28,7 @@ final class SimulatedObjects {
     }
 
     private final SplittableRandom random;
-    private final Sketch history;
+    private final HistoryBuilder history;
     private final @Nullable Pending[] pending = new Pending[CLIENTS];
     private final List<Operation> wandering = new ArrayList<>();
     private final TreeSet<String> set = new TreeSet<>();
@@ -37,7 +37,7 @@ final class SimulatedObjects {
     private long time;
     private int values;
 
-    SimulatedObjects(long seed, Sketch history) {
+    SimulatedObjects(long seed, HistoryBuilder history) {
         this.random = new SplittableRandom(seed);
         this.history = history;
     }
@@ -51,7 +51,7 @@ final class SimulatedObjects {
         }
     }
 
-    /** Lets every operation end, but for those of unknown outcome. */
+    /** Completes all pending operations. Delayed requests with an unknown outcome may still be applied later. */
     void drain() {
         for (int client = 0; client < CLIENTS; client++) {
             while (pending[client] != null) {
@@ -60,17 +60,17 @@ final class SimulatedObjects {
         }
     }
 
-    /** An operation alone, with the result of the objects. */
+    /** Applies an operation with no concurrent ones and records its real result. */
     void alone(Operation operation) {
         answer(operation, apply(operation));
     }
 
-    /** An operation alone that has no effect, but is answered as if it had. */
+    /** Records an operation as successful without applying it. */
     void pretended(Operation operation) {
         answer(operation, new Result.Done());
     }
 
-    /** A read alone with a false answer. */
+    /** Records an operation with the given result, which may be wrong, and with no concurrent operations. */
     void answer(Operation operation, Result result) {
         history.ok(tick(), tick(), "alone", operation, result);
     }

@@ -3,12 +3,12 @@ package dev.muster.testkit.history;
 import java.util.SplittableRandom;
 
 /**
- * One entity that moves between nodes, is lost with them and is fenced when its node only seemed gone, and the messages
- * that a sender sends it, some of which are lost.
+ * Simulates one entity and a sender whose messages may be lost. The entity is handed off, lost with its node, or fenced
+ * when its node is wrongly considered dead.
  */
 final class SimulatedOwnership {
     private final SplittableRandom random;
-    private final Sketch history;
+    private final HistoryBuilder history;
     private long time;
     private long epoch;
     private long sequence;
@@ -17,7 +17,7 @@ final class SimulatedOwnership {
     private String incarnation = "i0";
     private String fencedIncarnation = "";
 
-    SimulatedOwnership(long seed, Sketch history) {
+    SimulatedOwnership(long seed, HistoryBuilder history) {
         this.random = new SplittableRandom(seed);
         this.history = history;
         activate();
@@ -41,7 +41,7 @@ final class SimulatedOwnership {
         activate();
     }
 
-    /** The old incarnation goes on, but whatever it writes is refused. */
+    /** Starts a new incarnation while the old one keeps running, with its writes rejected. */
     void fence() {
         fencedIncarnation = incarnation;
         activate();
@@ -53,7 +53,7 @@ final class SimulatedOwnership {
         }
     }
 
-    /** A second incarnation with the epoch of the first: a defect. */
+    /** Injects a defect: a second incarnation with the same epoch. */
     void activateTwice() {
         history.seen(new Event.Activated(++time, "twin", "cart", "twin", epoch));
     }
@@ -72,17 +72,17 @@ final class SimulatedOwnership {
         }
     }
 
-    /** The last message again: a defect. */
+    /** Injects a defect: the last message is delivered again. */
     void deliverAgain() {
         deliver(lastDelivered);
     }
 
-    /** A message that is acknowledged and does not arrive: a defect. */
+    /** Injects a defect: a message is acknowledged but never delivered. */
     void loseAcknowledged() {
         history.ok(tick(), tick(), "a", new Operation.Send("a", "cart", ++sequence));
     }
 
-    /** Two messages in the wrong order: a defect. */
+    /** Injects a defect: two messages are delivered out of order. */
     void swapTwo() {
         long from = ++time;
         deliver(sequence + 2);

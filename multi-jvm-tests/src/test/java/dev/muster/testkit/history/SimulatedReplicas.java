@@ -9,13 +9,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * An observed-remove set and a counter on replicas that exchange their states now and then. Each client keeps to one
- * replica; answers may be lost, and so may requests.
+ * Simulates an observed-remove set and a counter on replicas that occasionally merge their states. Each client uses one
+ * replica, and requests and replies may be lost.
  */
 final class SimulatedReplicas {
     static final int REPLICAS = 3;
 
-    /** What one replica has: adds by their dots, the dots that were removed, and the deltas of every add by its dot. */
+    /** The state of one replica: added elements by dot, removed dots, and counter increments by dot. */
     private static final class Replica {
         final Map<Integer, String> adds = new TreeMap<>();
         final TreeSet<Integer> removed = new TreeSet<>();
@@ -47,12 +47,12 @@ final class SimulatedReplicas {
     }
 
     private final SplittableRandom random;
-    private final Sketch history;
+    private final HistoryBuilder history;
     private final List<Replica> replicas = new ArrayList<>();
     private long time;
     private int dots;
 
-    SimulatedReplicas(long seed, Sketch history) {
+    SimulatedReplicas(long seed, HistoryBuilder history) {
         this.random = new SplittableRandom(seed);
         this.history = history;
         for (int i = 0; i < REPLICAS; i++) {
@@ -70,7 +70,7 @@ final class SimulatedReplicas {
         }
     }
 
-    /** Every replica gets all, and is read. */
+    /** Merges all replicas and then reads each. */
     void settle() {
         for (int round = 0; round < 2; round++) {
             for (Replica replica : replicas) {
@@ -94,17 +94,17 @@ final class SimulatedReplicas {
         history.ok(from, ++time, "c" + replica, operation, result);
     }
 
-    /** One replica forgets what it had: a defect. */
+    /** Injects a defect: the replica loses its state. */
     void forget(int replica) {
         replicas.set(replica, new Replica());
     }
 
-    /** One replica forgets what was removed: a defect. */
+    /** Injects a defect: the replica loses its tombstones. */
     void forgetRemoves(int replica) {
         replicas.get(replica).removed.clear();
     }
 
-    /** One replica counts all it had once more: a defect. */
+    /** Injects a defect: the replica counts all its increments twice. */
     void countTwice(int replica) {
         Map<Integer, Long> deltas = replicas.get(replica).deltas;
         List.copyOf(deltas.values()).forEach(delta -> deltas.put(++dots, delta));

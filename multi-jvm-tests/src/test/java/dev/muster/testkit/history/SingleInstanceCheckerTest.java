@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class SingleInstanceCheckerTest {
-    private final Sketch history = new Sketch();
+    private final HistoryBuilder history = new HistoryBuilder();
 
     @Test
     void consecutive_incarnations_do_not_overlap() {

@@ -20,7 +20,7 @@ class TranscriptTest {
 
     @Test
     void the_text_is_readable() {
-        Sketch history = new Sketch().write(120, 180, "c1", "pear");
+        HistoryBuilder history = new HistoryBuilder().write(120, 180, "c1", "pear");
         history.seen(new Event.Activated(200, "n2", "cart", "i4", 7L));
 
         assertThat(history.transcript().text()).isEqualTo("""
@@ -92,7 +92,8 @@ class TranscriptTest {
 
     @Test
     void only_keeps_the_operations_and_observations_of_the_selected_objects() {
-        Sketch history = new Sketch().write(1, 2, "c", "x").add(3, 4, "c", 1).settled(5);
+        HistoryBuilder history =
+                new HistoryBuilder().write(1, 2, "c", "x").add(3, 4, "c", 1).settled(5);
         history.seen(new Event.Activated(6, "n", "r", "i", null)).seen(new Event.Activated(7, "n", "k", "i", null));
 
         Transcript part = history.transcript().only("r"::equals);
@@ -101,7 +102,7 @@ class TranscriptTest {
     }
 
     private static Transcript everything() {
-        Sketch history = new Sketch();
+        HistoryBuilder history = new HistoryBuilder();
         history.add(1, 2, ODD, -5)
                 .count(3, 4, "c", Long.MIN_VALUE)
                 .put(5, 6, "c", ODD)

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.assertj.core.api.AbstractStringAssert;
 
-/** What tests say about verdicts. */
+/** Assertions on verdicts. */
 final class Verdicts {
     private Verdicts() {}
 

@@ -1,4 +1,4 @@
-/** Tests of the history and its checks: hand-written histories, one per kind of fault, and simulated ones by seed. */
+/** Tests of histories and their checks, with one scripted history per kind of fault and with seeded simulations. */
 @NullMarked
 package dev.muster.testkit.history;
 

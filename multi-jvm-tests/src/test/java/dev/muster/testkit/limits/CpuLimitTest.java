@@ -43,7 +43,8 @@ class CpuLimitTest {
         long throttledBefore = periodsThrottled(process);
         process.call(tally -> Tally.work(WORK_NANOS), PATIENCE);
 
-        // 300 ms at a tenth are 3 s; a period may begin with its quota untouched, and end with it just spent
+        // 300 ms of work at 10% takes 3 s, or a little less if it starts on a fresh quota and ends just as one is used
+        // up.
         assertThat(limited).isGreaterThan(Duration.ofMillis(2_500));
         assertThat(throttledBefore).isPositive();
         assertThat(periodsThrottled(process)).isEqualTo(throttledBefore);
@@ -67,7 +68,8 @@ class CpuLimitTest {
 
     @Test
     void the_death_of_the_conductor_leaves_no_control_group() throws Exception {
-        CpuController.find(Path.of("/proc/self")); // aborts here, and not in the other JVM, where there is none
+        // Abort here if there is no CPU controller, instead of failing in the other JVM.
+        CpuController.find(Path.of("/proc/self"));
         String log = logs.resolve("grandchild.log").toString();
         JvmProcess<Conductor> middle =
                 conductor.launch(JvmLaunchSpec.of("middle", logs.resolve("middle.log")), Conductor::open);

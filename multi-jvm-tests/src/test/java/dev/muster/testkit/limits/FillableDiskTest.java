@@ -69,7 +69,7 @@ class FillableDiskTest {
     @Test
     void the_death_of_the_conductor_leaves_no_mount() throws Exception {
         FillableDisk.mount(folder.resolve("probe"))
-                .close(); // aborts here, and not in the other JVM, where none can be made
+                .close(); // Abort here if mounting is impossible, instead of failing in the other JVM.
         String data = folder.resolve("data").toString();
         JvmProcess<Tally> middle =
                 conductor.launch(JvmLaunchSpec.of("middle", folder.resolve("middle.log")), Tally::new);

@@ -75,7 +75,7 @@ class NetworkChoiceTest {
                 .mode();
     }
 
-    /** A machine with networks that do nothing. */
+    /** A stub provider whose networks do nothing. */
     private static final class Small implements NetworkChoice.NetworkProvider {
         private final List<NetworkMode> open = new ArrayList<>();
         private Set<NetworkMode> has = Set.of();

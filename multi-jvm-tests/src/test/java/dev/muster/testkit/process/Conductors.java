@@ -3,7 +3,7 @@ package dev.muster.testkit.process;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** The conductor of a test: a field with {@code @AutoClose}, so that each test has its own and leaves no process. */
+/** Opens a conductor for an {@code @AutoClose} field, so that each test has its own and leaves no process behind. */
 public final class Conductors {
     private Conductors() {}
 

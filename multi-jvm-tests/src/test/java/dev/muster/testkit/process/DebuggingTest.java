@@ -122,7 +122,7 @@ class DebuggingTest {
                 .contains("nsenter --net --target 4711 -- jdb -attach 127.0.0.1:5005", "socat TCP-LISTEN:5005");
     }
 
-    /** A conductor in another JVM, where two nodes are to be debugged. */
+    /** Returns the launch spec of a conductor JVM in which debugging is enabled for the nodes n2 and n7. */
     private JvmLaunchSpec named(List<String> said) {
         return JvmLaunchSpec.of("middle", logs.resolve("middle.log"))
                 .withFlags(List.of("-D" + Debugging.PROPERTY + "=n2, n7"))
@@ -159,7 +159,7 @@ class DebuggingTest {
                 .findFirst();
     }
 
-    /** What a debugger does: the handshake, then the command VirtualMachine.Resume (set 1, command 9) of JDWP. */
+    /** Acts as a debugger: performs the JDWP handshake and sends VirtualMachine.Resume (command set 1, command 9). */
     private static void resume(int port) throws Exception {
         Until.holds("listening", () -> isListening(port));
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
@@ -168,7 +168,7 @@ class DebuggingTest {
             out.write(HANDSHAKE.getBytes(StandardCharsets.US_ASCII));
             assertThat(new String(in.readNBytes(HANDSHAKE.length()), StandardCharsets.US_ASCII))
                     .isEqualTo(HANDSHAKE);
-            in.readNBytes(in.readInt() - Integer.BYTES); // the event that the JVM has started
+            in.readNBytes(in.readInt() - Integer.BYTES); // Skip the VM start event.
             out.writeInt(11);
             out.writeInt(1);
             out.writeByte(0);
@@ -179,7 +179,7 @@ class DebuggingTest {
         }
     }
 
-    /** By the table of sockets: a probing connection would be taken for the debugger. */
+    /** Reads the socket table, because the JVM would mistake a probing connection for the debugger. */
     private static boolean isListening(int port) {
         String end = String.format(":%04X 00000000:0000 0A", port);
         try {

@@ -117,7 +117,9 @@ class JvmProcessTest {
         assertThat(Files.readString(process.log())).contains("tally closed at 7");
     }
 
-    /** What System.out still holds back dies with the process; what the kernel has does not. */
+    /**
+     * Writes to the file descriptor directly, because output buffered in {@code System.out} is lost with the process.
+     */
     @Test
     void what_a_killed_process_has_written_is_in_its_log() throws Exception {
         JvmProcess<Tally> process = launch("n1");

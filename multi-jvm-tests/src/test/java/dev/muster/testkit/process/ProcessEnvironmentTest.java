@@ -17,7 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class ProcessEnvironmentTest {
-    /** A network namespace of its own; {@code unshare} executes the JVM in its own process. */
+    /**
+     * Runs the JVM in its own network namespace. {@code unshare} executes the JVM without forking, so the pid stays the
+     * same.
+     */
     private static final ProcessEnvironment ALONE = new ProcessEnvironment(List.of("unshare", "--net", "--"), Map.of());
 
     @TempDir

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RemoteObjectTest {
-    /** What a test would write: an interface, and the class behind it. */
+    /** An example of a remote interface, as a test would define it. */
     private interface Counting {
         long add(long amount, Map<String, Integer> labels);
 

@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A target that counts, for tests that need a process and not a cluster. */
+/** A counter that serves as the call target in tests that need a process but no cluster. */
 public final class Tally implements AutoCloseable {
     private final AtomicLong total = new AtomicLong();
 
@@ -16,7 +16,7 @@ public final class Tally implements AutoCloseable {
         return total.addAndGet(amount);
     }
 
-    /** Returns when the total is at least that. */
+    /** Spins until the total is at least {@code least}. */
     long awaitTotal(long least) {
         while (total.get() < least) {
             Thread.onSpinWait();
@@ -24,7 +24,7 @@ public final class Tally implements AutoCloseable {
         return total.get();
     }
 
-    /** Keeps a processor busy until this thread has had {@code nanos} of its time. */
+    /** Spins until this thread has used {@code nanos} of CPU time. */
     public static long work(long nanos) {
         long begin = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
         long used = 0;
@@ -41,7 +41,7 @@ public final class Tally implements AutoCloseable {
         return sum;
     }
 
-    /** Writes that many lines of about a hundred bytes. */
+    /** Prints the given number of lines, of about 100 bytes each. */
     static int say(int lines) {
         for (int i = 0; i < lines; i++) {
             System.out.println("line " + i + " " + "-".repeat(90));
@@ -49,7 +49,9 @@ public final class Tally implements AutoCloseable {
         return lines;
     }
 
-    /** Writes many lines in a thread once the first file is there, then makes the second. */
+    /**
+     * Starts a thread that waits for the file {@code go}, prints many lines, and then creates the file {@code done}.
+     */
     static int sayLater(String go, String done) {
         Thread talking = new Thread(() -> {
             Until.holds("told to begin", () -> Files.exists(Path.of(go)));

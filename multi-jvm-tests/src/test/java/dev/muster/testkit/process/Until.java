@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Waits for a condition, at most two minutes unless another bound is given. */
+/** Polls a condition, with a default timeout of two minutes. */
 public final class Until {
     public static final Duration PATIENCE = Duration.ofMinutes(2);
 

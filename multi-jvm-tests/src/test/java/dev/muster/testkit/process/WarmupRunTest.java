@@ -201,7 +201,7 @@ class WarmupRunTest {
         assertThat(filesIn(warmup.cacheDirectory())).noneMatch(name -> name.contains(".jsa"));
     }
 
-    /** Leaves half an archive when the JVM ends. */
+    /** Returns a target whose JVM writes a partial archive and exits with an error on shutdown. */
     private static Tally breaking() {
         String flag = java.lang.management.ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(argument -> argument.startsWith("-XX:ArchiveClassesAtExit="))

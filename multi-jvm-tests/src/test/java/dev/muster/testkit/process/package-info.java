@@ -1,4 +1,4 @@
-/** Tests of the forked JVMs and their control sockets, with targets that are no cluster members. */
+/** Tests of forked JVMs and their control sockets, with targets that are not cluster nodes. */
 @NullMarked
 package dev.muster.testkit.process;
 

@@ -12,7 +12,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs with the class path that this artifact gives. */
+/** Runs with only the class path that this artifact provides. */
 @Tag("slow")
 class OnlyCassandraTest {
     @Test

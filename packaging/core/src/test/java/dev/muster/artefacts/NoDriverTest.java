@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs with the class path that this artifact gives. */
+/** Runs with only the class path that this artifact provides, which has no store driver. */
 class NoDriverTest {
     @TempDir
     private Path folder;

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs with the class path that this artifact gives. */
+/** Runs with only the class path that this artifact provides. */
 class OnlySqliteTest {
     @Test
     void a_restarted_node_finds_the_stored_data(@TempDir Path data) {

@@ -28,14 +28,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The connection with Cassandra fails at the worst moment, or for some time. */
+/** Tests connections to Cassandra that fail in the middle of a write or stay down for a while. */
 @Tag("slow")
 class CassandraFaultTest {
     private static final String KEYSPACE = "faults";
     private static final Config IMPATIENT =
             ConfigFactory.parseString("datastax-java-driver.profiles.muster.basic.request.timeout = 1s");
     private static final Duration PATIENCE = Duration.ofMinutes(1);
-    /** Sooner than Pekko's circuit breaker would give up. */
+    /** Shorter than the call timeout of Pekko's circuit breaker. */
     private static final Duration SOON = Duration.ofSeconds(20);
 
     private CassandraProxy proxy;
@@ -94,7 +94,7 @@ class CassandraFaultTest {
         ActorRef ledger = recovered(List.of());
         store(ledger, "one");
 
-        CountDownLatch release = proxy.holdRequest();
+        CountDownLatch release = proxy.holdNextRequestUntilReleased();
         CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS).execute(release::countDown);
         store(ledger, "two");
 
@@ -170,7 +170,10 @@ class CassandraFaultTest {
         return living.ledger();
     }
 
-    /** Starts the entity, and again until it recovers, as its shard would: a busy server may not answer in so short a time. */
+    /**
+     * Restarts the entity until it recovers, as its shard would, because a busy server may exceed the short request
+     * timeout.
+     */
     private Living living() {
         long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
         while (System.nanoTime() - deadlineNanos < 0) {
@@ -187,7 +190,7 @@ class CassandraFaultTest {
         probe.expectMsgEquals(new Ledger.Stored(entry));
     }
 
-    @SuppressWarnings("unchecked") // Pekko has no type for the class of a generic store
+    @SuppressWarnings("unchecked") // A class literal cannot carry the store's type argument.
     private DurableStateUpdateStore<Object> states() {
         return DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");
     }

@@ -43,7 +43,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What readers of a type see when writers die or clocks are wrong, and how many requests they send. */
+/**
+ * Tests what readers of an entity type see when writers crash or clocks are skewed, and how many requests they send.
+ */
 @Tag("slow")
 class CassandraReadersTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);

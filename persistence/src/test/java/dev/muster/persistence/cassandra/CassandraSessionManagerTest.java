@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** The node has two contact points, both relays to one server. Only the first is open at the start. */
+/** The node has two contact points, both proxies for one server. Only the first accepts connections at the start. */
 @Tag("slow")
 class CassandraSessionManagerTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -18,7 +18,10 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.junit.jupiter.api.Test;
 
-/** Several journals that all believe to own one id, on a store that answers late or not at all; thousands of schedules. */
+/**
+ * Simulates thousands of schedules in which several journals compete for one id, on a store whose responses are delayed
+ * or lost.
+ */
 class FencedLogTest {
     private static final int SEEDS = 10_000;
     private static final int PARTITION_EVENTS = 3;
@@ -49,7 +52,7 @@ class FencedLogTest {
         }
     }
 
-    /** Owners one after the other, each until it crashes; none of them is stale. */
+    /** A sequence of owners that never overlap. Each writes until it crashes. */
     private static final class Succession {
         private final int seed;
         private final Random random;
@@ -99,7 +102,7 @@ class FencedLogTest {
         }
     }
 
-    /** One schedule. */
+    /** One simulated schedule. */
     private static final class Run {
         private final int seed;
         private final Random random;
@@ -123,18 +126,18 @@ class FencedLogTest {
         void go() {
             owners.forEach(owner -> partitions.later(owner::recover));
             while (partitions.step()) {
-                // Each step does one thing that was pending.
+                // Each step runs one pending action.
             }
         }
 
-        /** A last owner reads what is left, and all must agree with it. */
+        /** Recovers the log with a final owner, and checks the results of all other owners against it. */
         void check() {
             Owner last = new Owner(this);
             last.writesLeft = 0;
             while (!last.isRecovered) {
                 last.recover();
                 while (partitions.step()) {
-                    // Recovery may be cut short too, and is tried again then.
+                    // Recovery can fail too, in which case the outer loop retries it.
                 }
             }
             List<Object> stored = last.seen;
@@ -153,7 +156,7 @@ class FencedLogTest {
         }
     }
 
-    /** An entity on one node: recovers, writes, and recovers again after a failure. */
+    /** An entity on one node that recovers, writes, and recovers again after a failure. */
     private static final class Owner {
         private final Run run;
         private final FencedLog log;

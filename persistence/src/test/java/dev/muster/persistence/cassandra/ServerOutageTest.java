@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three servers with three replicas, of which some are frozen or killed. */
+/** Tests a ring of three Cassandra servers with three replicas while servers are frozen or killed. */
 @Tag("slow")
 class ServerOutageTest {
     private static final String KEYSPACE = "outages";
@@ -200,7 +200,7 @@ class ServerOutageTest {
             requests.forEach(request -> assertThat(request).succeedsWithin(PATIENCE));
         }
 
-        @SuppressWarnings("unchecked") // Pekko has no type for the class of a generic store
+        @SuppressWarnings("unchecked") // A class literal cannot carry the store's type argument.
         private static CompletionStage<?> saveState(ActorSystem system, String id) {
             DurableStateUpdateStore<Object> states =
                     DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");

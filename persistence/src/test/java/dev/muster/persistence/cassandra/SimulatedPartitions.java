@@ -12,9 +12,10 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Partitions as Cassandra has them at its worst, in one thread and by a seed. Requests overtake each other. A conditional change may be
- * cut short: its writer hears nothing, and it is made at once, much later or never, whenever the comparison still holds. One that was made
- * and cut short shows to some plain reads and not to others, until the next conditional request to the partition completes it.
+ * A single-threaded, seeded model of Cassandra partitions with worst-case behavior. Requests are reordered. A
+ * conditional update may time out: its writer gets an unknown outcome, and the update is applied immediately, much
+ * later or never, provided that its condition still holds. An update that timed out but was applied is visible to only
+ * some non-serial reads, until the next conditional request to the partition commits it.
  */
 final class SimulatedPartitions implements PartitionStore {
     private final RandomGenerator random;
@@ -25,12 +26,12 @@ final class SimulatedPartitions implements PartitionStore {
     private int requests;
     private boolean isErasingFailing;
 
-    /** An event that stands in a partition. */
+    /** An event stored in a partition. */
     record Entry(long sequenceNr, long epoch, Object payload) {}
 
     private record State(Head head, List<Entry> entries) {}
 
-    /** What was made, and what every plain read shows. */
+    /** The applied state of a partition, and the committed state that even a stale read returns. */
     private static final class Stored {
         private State made = new State(Head.NONE, List.of());
         private State shown = made;
@@ -42,7 +43,7 @@ final class SimulatedPartitions implements PartitionStore {
         this.cutShortPercent = cutShortPercent;
     }
 
-    /** Does one of the things that may happen next, in any order. */
+    /** Runs one randomly chosen pending action. Returns false if there is none. */
     boolean step() {
         if (pending.isEmpty()) {
             return false;
@@ -51,7 +52,7 @@ final class SimulatedPartitions implements PartitionStore {
         return true;
     }
 
-    /** Returns the number of requests so far, without those that were cut short. */
+    /** Returns the number of requests so far, excluding those that timed out. */
     int requests() {
         return requests;
     }
@@ -69,12 +70,15 @@ final class SimulatedPartitions implements PartitionStore {
                 .toList();
     }
 
-    /** Lets something happen among the next steps. */
+    /** Schedules an action for one of the following steps. */
     void later(Runnable something) {
         pending.add(something);
     }
 
-    /** The events in a range of partitions, as plain reads see them; also the erased ones, so that the whole story can be compared. */
+    /**
+     * Returns the events in a range of partitions as a non-serial read sees them. Erased events are included, so that
+     * complete histories can be compared.
+     */
     List<Entry> events(long firstNumber, long lastNumber) {
         List<Entry> events = new ArrayList<>();
         partitions.forEach((number, stored) -> {

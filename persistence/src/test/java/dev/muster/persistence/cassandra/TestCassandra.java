@@ -16,14 +16,14 @@ import java.util.List;
 import java.util.Set;
 import org.opentest4j.TestAbortedException;
 
-/** The Cassandra of the build, and keyspaces on it. */
+/** Provides the build's shared Cassandra server and keyspaces on it. */
 public final class TestCassandra {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Set<String> PREPARED = new HashSet<>();
 
     private TestCassandra() {}
 
-    /** The server; where none can run, the test is aborted with the reason. */
+    /** Returns the server, or aborts the test with the reason if none can run. */
     public static SharedCassandraServer server() {
         CassandraServer.findJavaIncompatibility().ifPresent(reason -> {
             throw new TestAbortedException(reason);
@@ -31,14 +31,17 @@ public final class TestCassandra {
         return Holder.SERVER;
     }
 
-    /** Configuration that chooses our plugins on a keyspace, which has its tables: on a busy machine they take longer than a write may. */
+    /**
+     * Returns the configuration that selects Muster's plugins on a keyspace. It creates the tables first, because on a
+     * busy machine that takes longer than the write timeout.
+     */
     public static Config keyspace(String name) {
         Config config = keyspace(name, server().address());
         prepare(name, () -> CassandraStore.check(config.withFallback(ConfigFactory.load())));
         return config;
     }
 
-    /** As {@link #keyspace(String)}, and after every other event of an id a new partition begins. */
+    /** Like {@link #keyspace(String)}, but with only two events per partition. */
     public static Config keyspaceOfSmallPartitions(String name) {
         Config config = keyspace(name);
         Config driver = config.withFallback(ConfigFactory.load()).getConfig(DriverSettings.ROOT);
@@ -50,7 +53,7 @@ public final class TestCassandra {
         return config;
     }
 
-    /** Does something once in this process, and again while the server is too busy to answer in time. */
+    /** Runs a preparation once per process, retrying while the server is too busy to respond in time. */
     private static synchronized void prepare(String what, Runnable preparation) {
         if (!PREPARED.contains(what)) {
             await().atMost(PATIENCE).ignoreExceptions().untilAsserted(preparation::run);
@@ -58,7 +61,7 @@ public final class TestCassandra {
         }
     }
 
-    /** Configuration that chooses our plugins on a keyspace, reached through an address. */
+    /** Returns the configuration that selects Muster's plugins on a keyspace at the given address. */
     static Config keyspace(String name, String address) {
         return ConfigFactory.parseString("""
                         pekko.persistence.journal.plugin = "muster.persistence.cassandra.journal"

@@ -14,12 +14,15 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How SQLite's driver is found, and where it unpacks SQLite. */
+/** Tests how the SQLite driver is located and where it extracts its native library. */
 class DriverTest {
     @TempDir
     private Path folder;
 
-    /** As in a web container, where whoever comes first decides which drivers {@link DriverManager} knows. */
+    /**
+     * Simulates a web container, where the first class loader to use {@link DriverManager} determines which drivers are
+     * registered.
+     */
     @Test
     void a_journal_opens_in_an_isolated_class_loader() throws Exception {
         assertThat(DriverManager.drivers()).isNotEmpty();

@@ -14,12 +14,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is left in the files of what was deleted. */
+/** Tests that deleted data does not remain in the database files. */
 class ErasureTest {
     private static final String ID = "Person|1";
     private static final String OTHER = "Person|2";
     private static final String SECRET = "born in Rome";
-    /** Large ones have pages of their own, small ones share them. */
+    /** Varies the payload size: large payloads get overflow pages, and small ones share a page. */
     private static final List<Integer> REPEATS = List.of(1, 20, 1000, 3);
 
     @TempDir
@@ -62,7 +62,10 @@ class ErasureTest {
         assertThat(bytes().get(0)).contains("unsaid");
     }
 
-    /** As entities do: events, a state that replaces the one before, and a snapshot, after which those before are deleted. */
+    /**
+     * Writes as entities do: events, a state that replaces the previous one, and a snapshot whose predecessors are then
+     * deleted.
+     */
     private void write(String id, String text) throws SQLException {
         long entity = id.equals(ID) ? 1 : 2;
         for (int repeats : REPEATS) {

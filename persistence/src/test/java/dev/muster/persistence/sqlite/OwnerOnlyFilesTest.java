@@ -11,7 +11,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who can read a journal. */
+/** Tests the file permissions of a journal. */
 @DisabledOnOs(OS.WINDOWS)
 class OwnerOnlyFilesTest {
     @TempDir

@@ -5,11 +5,11 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import java.nio.file.Path;
 
-/** Configuration that chooses our plugins on a file. */
+/** Builds the configuration that selects Muster's SQLite plugins. */
 public final class SqliteConfig {
     private SqliteConfig() {}
 
-    /** With the defaults for all else. */
+    /** Returns a configuration for the given file, with default store settings. */
     public static Config on(Path file) {
         return ConfigFactory.parseString("""
                         pekko.persistence.journal.plugin = "muster.persistence.sqlite.journal"

@@ -75,7 +75,10 @@ class SqliteCrashTest {
         assertThat(last.value()).contains(Long.toString(last.revision()));
     }
 
-    /** The process that is killed: stores one number after the other and prints each that was acknowledged. */
+    /**
+     * The entry point of the process that gets killed. It stores consecutive numbers and prints each one that is
+     * acknowledged.
+     */
     public static void main(String[] arguments) {
         ActorSystem system = start(Path.of(arguments[0]));
         if (arguments[1].equals("events")) {
@@ -92,7 +95,7 @@ class SqliteCrashTest {
         }
     }
 
-    @SuppressWarnings("unchecked") // Pekko has no type for the class of a generic store
+    @SuppressWarnings("unchecked") // A class literal cannot carry the store's type argument.
     private static DurableStateUpdateStore<Object> statesOf(ActorSystem system) {
         return DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");
     }
@@ -111,7 +114,10 @@ class SqliteCrashTest {
                 .start();
     }
 
-    /** Kills once enough was acknowledged, and counts to the last acknowledgement that still came out. */
+    /**
+     * Kills the process after enough acknowledgments, and returns their count, including those printed before the kill
+     * took effect.
+     */
     private static int killAfterAcknowledgements(Process writing) throws IOException, InterruptedException {
         int acknowledged = 0;
         try (BufferedReader lines = new BufferedReader(new InputStreamReader(writing.getInputStream(), UTF_8))) {

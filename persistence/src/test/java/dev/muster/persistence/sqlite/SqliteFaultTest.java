@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node says and does while its file does not take writes, and after. */
+/** Tests a node's errors and health while its journal file is not writable, and its recovery afterward. */
 class SqliteFaultTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

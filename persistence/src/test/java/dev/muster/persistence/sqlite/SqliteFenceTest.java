@@ -5,7 +5,7 @@ import dev.muster.persistence.FenceContract;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two journals on one file, as two nodes have them, that share the writer of this JVM. */
+/** Runs the fence contract with two journals on one file. They act as two nodes, but share this JVM's writer. */
 class SqliteFenceTest extends FenceContract {
     @TempDir
     Path folder;

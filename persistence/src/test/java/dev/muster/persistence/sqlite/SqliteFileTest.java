@@ -138,10 +138,10 @@ class SqliteFileTest {
         assertThat(SqliteFile.check(file)).isNotEmpty();
     }
 
-    /** SQLite's driver takes a setting behind the name, here for how many pages there is room. */
+    /** The SQLite driver accepts pragmas after the file name; {@code max_page_count} simulates a full disk. */
     @Test
     void a_disk_without_room_for_a_schema_migration_is_reported_as_full() throws SQLException {
-        for (String statement : EarlierFile.ofVersion(2)) {
+        for (String statement : LegacyJournalFile.ofVersion(2)) {
             execute(statement);
         }
         execute("INSERT INTO fence VALUES (hex(zeroblob(100000)), 1, 0)");
@@ -183,11 +183,11 @@ class SqliteFileTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void a_file_with_an_older_schema_is_migrated_without_losing_data(int version) throws SQLException {
-        for (String statement : EarlierFile.ofVersion(version)) {
+        for (String statement : LegacyJournalFile.ofVersion(version)) {
             execute(statement);
         }
 
-        assertThat(SqliteFile.check(file)).isEqualTo(EarlierFile.IDENTITY);
+        assertThat(SqliteFile.check(file)).isEqualTo(LegacyJournalFile.IDENTITY);
 
         assertThat(texts("SELECT persistence_id || ' ' || slice || ' ' || epoch FROM entity ORDER BY 1"))
                 .containsExactly("a|1 " + Slices.of("a|1") + " 7", "b|2 " + Slices.of("b|2") + " 2");
@@ -204,12 +204,12 @@ class SqliteFileTest {
         try {
             for (int round = 0; round < 50; round++) {
                 file = folder.resolve("earlier-" + round + ".db");
-                for (String statement : EarlierFile.ofVersion(2)) {
+                for (String statement : LegacyJournalFile.ofVersion(2)) {
                     execute(statement);
                 }
                 Callable<String> open = () -> SqliteFile.check(file);
                 for (Future<String> opened : openers.invokeAll(Collections.nCopies(3, open))) {
-                    assertThat(opened.get()).as("round %d", round).isEqualTo(EarlierFile.IDENTITY);
+                    assertThat(opened.get()).as("round %d", round).isEqualTo(LegacyJournalFile.IDENTITY);
                 }
                 assertThat(texts("SELECT count(*) FROM event"))
                         .as("round %d", round)

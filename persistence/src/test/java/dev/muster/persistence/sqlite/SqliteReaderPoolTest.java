@@ -15,7 +15,7 @@ class SqliteReaderPoolTest {
     @TempDir
     Path folder;
 
-    /** Scala's code throws checked exceptions that it does not declare. */
+    /** Scala code can throw checked exceptions without declaring them. */
     @Test
     void any_throwable_fails_the_read() {
         SqliteSettings settings = SqliteSettings.of(folder.resolve("journal.db"));

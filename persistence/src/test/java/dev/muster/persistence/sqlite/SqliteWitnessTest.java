@@ -31,7 +31,7 @@ class SqliteWitnessTest extends WitnessContract {
         return SqliteFile.witness(system, clusterName);
     }
 
-    /** The nodes that follow may have other addresses, and could not tell that those in the record have ended. */
+    /** Later nodes may have other addresses, so they could not detect that the recorded members have terminated. */
     @Test
     void a_cluster_record_is_dropped_once_no_process_has_the_file_open() {
         SqliteSettings file = SqliteSettings.of(folder.resolve("journal.db"));

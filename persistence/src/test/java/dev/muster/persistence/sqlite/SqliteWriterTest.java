@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.sqlite.SQLiteErrorCode;
 
-/** The writer is started only after work has been queued, so that all of it is one batch. */
+/** Tests that need a single batch queue their tasks before they start the writer. */
 class SqliteWriterTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -243,7 +243,9 @@ class SqliteWriterTest {
         assertThat(attempts).hasValueBetween(1, 40);
     }
 
-    /** By its own numbers for them; that FULL waits for the disk with each commit, it promises. */
+    /**
+     * Checks only SQLite's numeric value for each level, and relies on SQLite's guarantee that FULL syncs every commit.
+     */
     @ParameterizedTest
     @CsvSource({"OFF, 0", "NORMAL, 1", "FULL, 2"})
     void the_synchronous_setting_is_passed_to_sqlite(Synchronous synchronous, long number) throws SQLException {
@@ -274,7 +276,9 @@ class SqliteWriterTest {
         }
     }
 
-    /** Another connection keeps the lock for longer than the busy timeout, and then lets it go. */
+    /**
+     * Asserts that a write fails while another connection holds the lock past the busy timeout, then releases the lock.
+     */
     private void failWhileLocked() throws SQLException {
         try (Connection other = DriverManager.getConnection("jdbc:sqlite:" + settings.file());
                 Statement statement = other.createStatement()) {

@@ -1,10 +1,10 @@
 package org.apache.cassandra.service;
 
-/** Stands for the server, by its name, where a test needs a process that only lives. */
+/** A stub with the class name of the Cassandra server, for tests that only need a live process. */
 public final class CassandraDaemon {
     private CassandraDaemon() {}
 
-    /** Says that it runs, and goes on for ever. */
+    /** Prints "running" and blocks forever. */
     public static void main(String[] arguments) throws InterruptedException {
         System.out.println("running");
         Thread.currentThread().join();

@@ -26,7 +26,8 @@ final class KeyDecryption {
 
     private static final String PBES2 = "2a864886f70d01050d"; // 1.2.840.113549.1.5.13
     private static final String PBKDF2 = "2a864886f70d01050c"; // 1.2.840.113549.1.5.12
-    private static final String HMAC_SHA1 = "2a864886f70d0207"; // 1.2.840.113549.2.7, and the others follow it
+    // The DER encoding of OID 1.2.840.113549.2.7. The OIDs of the SHA-2 variants below end in .8 to .11.
+    private static final String HMAC_SHA1 = "2a864886f70d0207";
     private static final Map<String, String> DERIVATIONS = Map.ofEntries(
             Map.entry(HMAC_SHA1, "PBKDF2WithHmacSHA1"),
             Map.entry("2a864886f70d0208", "PBKDF2WithHmacSHA224"),

@@ -21,7 +21,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who may ask what, and what bad input gets. What the pages say of a cluster is tested through the command, in its module. */
+/**
+ * Tests the authorization and input validation of the admin routes. The content of their responses is tested through
+ * the command-line tool, in its own module.
+ */
 class AdminRoutesTest {
     private static final String TOKEN = "0123456789abcdef";
     private static final HttpClient CLIENT = HttpClient.newHttpClient();

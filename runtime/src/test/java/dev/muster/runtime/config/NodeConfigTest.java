@@ -34,7 +34,7 @@ class NodeConfigTest {
     void every_tuned_key_is_one_that_pekko_reads(Profile profile) {
         assertThat(NodeConfig.tunedDefaults(profile.timings()).keySet())
                 .map(key ->
-                        key.replaceFirst("(\\.phases\\..*)\\.timeout$", "$1")) // each phase of a shutdown may have one
+                        key.replaceFirst("(\\.phases\\..*)\\.timeout$", "$1")) // Any shutdown phase can have a timeout.
                 .allMatch(REFERENCE::hasPathOrNull);
     }
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The paths of the console on real nodes. What a browser makes of them is tested with the demo. */
+/** Tests the HTTP routes of the console on real nodes. Rendering in a browser is tested with the demo. */
 class ConsoleTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String TOKEN = "0123456789abcdef";
@@ -45,7 +45,7 @@ class ConsoleTest {
     @TempDir
     Path data;
 
-    /** Only answers. */
+    /** A stateless entity that only replies. */
     public static final class Door extends Entity<Door> {
         public record Knock() implements Request<Door, Integer> {}
 

@@ -3,7 +3,7 @@ package dev.muster.runtime.consumer;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 
-/** Adds up what consumers send. */
+/** A test entity that sums the amounts that consumers send to it. */
 final class Bill extends DurableEntity<Bill, Long> {
     record Add(long cents) implements Request<Bill, Void> {}
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.sqlite.SQLiteDataSource;
 
-/** Consumers that are paused, reset, moved and upgraded while their functions block or fail. */
+/** Tests consumers that are paused, reset, moved and upgraded while their functions block or fail. */
 class ConsumerIsolationTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);
@@ -159,7 +159,7 @@ class ConsumerIsolationTest {
         AtomicInteger calls = new AtomicInteger();
         try (Node node =
                 billing(calls).settings(Map.of("muster.keep-rollback", true)).start()) {
-            // An earlier reset that reached only some shares.
+            // Simulates an earlier reset that reached only some of the shares.
             get(node.consumer("bills").pause());
             for (int share = 0; share < ShareId.SHARE_COUNT; share += 2) {
                 node.entity(ConsumerShare.class, "bills|Order|" + share).await(new ConsumerShare.SetBack());
@@ -281,7 +281,7 @@ class ConsumerIsolationTest {
                 .entity(Bill.class, Bill::new, PATIENT);
     }
 
-    /** Adds a consumer whose call with this number, counted from 1, completes with the gate. */
+    /** Adds a consumer whose call with the given number (counted from 1) does not complete until {@code gate} does. */
     private Node.Builder gatedAt(int call) {
         return builder().consumer("mails", Order.class, event -> {
             keys.add(event.key());
@@ -345,7 +345,7 @@ class ConsumerIsolationTest {
         }
     }
 
-    /** Fails on every message until it is open. */
+    /** Throws on every {@code Enter} message until {@code isOpen} is set. */
     static final class Door extends DurableEntity<Door, Integer> {
         record Enter() implements Request<Door, Void> {}
 
@@ -363,7 +363,7 @@ class ConsumerIsolationTest {
         }
     }
 
-    /** Has one event that can be stored, but not decoded on the threads of a consumer. */
+    /** Its event with the value {@code UNREADABLE} can be stored, but fails to decode on a consumer's thread. */
     static final class Meter extends EventSourcedEntity<Meter, Integer, Meter.Reading> {
         static final int UNREADABLE = -1;
 

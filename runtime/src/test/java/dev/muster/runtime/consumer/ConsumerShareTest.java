@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.sqlite.SQLiteDataSource;
 
-/** One share in virtual time. It reads two events from a real node, and the test answers for its function. */
+/**
+ * Runs one share in virtual time. The share reads two events from a real node, and the test completes each call of the
+ * consumer function.
+ */
 class ConsumerShareTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -45,7 +48,7 @@ class ConsumerShareTest {
     static void start(@TempDir Path data) {
         node = Node.named("demo")
                 .data(data)
-                .settings(Map.of("muster.keep-rollback", true)) // Keeps the layout at ranges.
+                .settings(Map.of("muster.keep-rollback", true)) // Keeps the share layout at RANGES.
                 .entity(Order.class, Order::new, EntitySettings.defaults().withAskTimeout(PATIENCE))
                 .consumer("peers", Order.class, (event, to) -> {})
                 .start();

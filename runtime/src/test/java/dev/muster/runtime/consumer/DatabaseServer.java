@@ -21,10 +21,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A database server that a test starts on a free loopback port. The test is skipped if it is not installed. */
+/**
+ * A PostgreSQL or MariaDB server that a test starts on a free loopback port. The test is skipped if the server is not
+ * installed.
+ */
 final class DatabaseServer {
     private static final Path DEBIAN_POSTGRES = Path.of("/usr/lib/postgresql");
-    /** Neither server runs as root. */
+    /** Both servers refuse to run as root, so in that case they are started as the user nobody. */
     private static final boolean IS_ROOT = "root".equals(System.getProperty("user.name"));
 
     private static final int NOBODY = 65534;

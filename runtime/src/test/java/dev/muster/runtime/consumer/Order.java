@@ -3,7 +3,7 @@ package dev.muster.runtime.consumer;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 
-/** Adds up what it is told. */
+/** A test entity that stores each added amount as an event and keeps the total. */
 final class Order extends EventSourcedEntity<Order, Long, Order.Added> {
     record Add(long cents) implements Request<Order, Long> {}
 

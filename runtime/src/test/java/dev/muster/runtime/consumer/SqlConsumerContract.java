@@ -31,12 +31,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What an SQL consumer guarantees on every supported database. Each subclass supplies one database. */
+/**
+ * Tests the guarantees of an SQL consumer that hold on every supported database. Each subclass supplies one database.
+ */
 abstract class SqlConsumerContract {
     static final ShareId PART = new ShareId("orders|Order", 3);
     static final Executor NEW_THREAD = task -> new Thread(task).start();
 
-    /** Ids that some character set cannot store, or that some collation equates. */
+    /** Entity ids that some character sets cannot store, or that some collations treat as equal. */
     private static final List<String> IDS = List.of(
             "ann",
             "Ann",
@@ -69,7 +71,10 @@ abstract class SqlConsumerContract {
     /** Returns the JDBC URL of an empty database. */
     abstract String newDatabase() throws Exception;
 
-    /** Makes the database end the connection's transaction, as a statement can whose exception a writer catches. */
+    /**
+     * Makes the database abort the connection's transaction, as can happen when a statement fails and the writer
+     * catches the exception.
+     */
     void loseTransaction(Connection connection) throws SQLException {
         execute(connection, "ROLLBACK");
     }

@@ -214,7 +214,7 @@ class SqlTargetTest {
                 .hasMessageContaining("are incomplete");
     }
 
-    /** Makes the tables as MySQL and SQL Server do unless they are told otherwise. */
+    /** Creates the tables with a case-insensitive collation, which is the default in MySQL and SQL Server. */
     private void ignoreCase() throws SQLException {
         try (Connection connection = database.getConnection();
                 Statement statement = connection.createStatement()) {
@@ -229,7 +229,7 @@ class SqlTargetTest {
         return batch("Order|17", from, firstNr, events);
     }
 
-    /** Events of one entity, each with its number as its offset. */
+    /** Returns a batch of one entity's events, each with its sequence number as its offset. */
     private EventBatch<String> batch(String entity, EventOffset from, long firstNr, String... events) {
         return new EventBatch<>(
                 PART,

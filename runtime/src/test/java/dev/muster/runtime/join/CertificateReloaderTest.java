@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 class CertificateReloaderTest {
-    private static Authorities authorities;
+    private static TestCertificates authorities;
 
     private final Logger log = (Logger) LoggerFactory.getLogger(NodeCertificates.class);
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
@@ -37,7 +37,7 @@ class CertificateReloaderTest {
 
     @BeforeAll
     static void make_certificates(@TempDir Path folder) throws Exception {
-        authorities = new Authorities(folder);
+        authorities = new TestCertificates(folder);
         authorities.found("ours");
         authorities.found("theirs");
         authorities.issue("first", "ours", "-startdate -1d -validity 100");
@@ -51,7 +51,7 @@ class CertificateReloaderTest {
 
     @BeforeEach
     void begin(@TempDir Path folder) throws Exception {
-        files = Authorities.storesIn(folder);
+        files = TestCertificates.storesIn(folder);
         Files.write(files.keyStore(), authorities.keyStore("first"));
         Files.write(files.trustStore(), authorities.trustStore("ours"));
         reloader = new CertificateReloader(files);

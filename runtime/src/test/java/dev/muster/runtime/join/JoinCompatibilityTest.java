@@ -172,7 +172,9 @@ class JoinCompatibilityTest {
                         + "same data directory (muster.data)");
     }
 
-    /** The bytes that the first release wrote and read, which end where later ones go on. */
+    /**
+     * The messages of the first release are a prefix of the current ones, because later releases only append fields.
+     */
     @Test
     void hellos_are_compatible_with_the_first_release_in_both_directions() throws Exception {
         HelloSerializer serializer = new HelloSerializer(system);
@@ -247,7 +249,10 @@ class JoinCompatibilityTest {
                 NO_SETTINGS);
     }
 
-    /** As a node answers that joins only nodes with an equal protocol. */
+    /**
+     * Returns the response as the first release would send it. That release joins only nodes with an identical
+     * protocol.
+     */
     private static Hello.Response ofFirstRelease(Hello.Response response) {
         Hello.ProtocolSummary protocolSummary = response.protocolSummary();
         return new Hello.Response(
@@ -266,7 +271,7 @@ class JoinCompatibilityTest {
                 "demo", OWN.protocolSummary(), 256, journalIdentity, 1, Hello.MarkerStatus.FOUND, NO_SETTINGS);
     }
 
-    /** Noise may happen to be a frame; whatever it is, it is read as an answer or as none. */
+    /** Random bytes can happen to be a valid frame, so they must decode to either a response or {@code Unreadable}. */
     private static void readNoise(HelloSerializer serializer, byte[] noise) throws NotSerializableException {
         assertThat(serializer.fromBinary(noise, "a")).isInstanceOfAny(Hello.Response.class, Hello.Unreadable.class);
     }

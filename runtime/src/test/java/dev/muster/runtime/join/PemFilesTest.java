@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** PEM files that the real OpenSSL 3 writes. Every certificate is signed by an intermediate authority. */
+/** Tests PEM files written by the real OpenSSL 3. Every node certificate is signed by an intermediate authority. */
 class PemFilesTest {
     private static final String PASSWORD = "not-a-secret";
     private static final String P256 = "ec -pkeyopt ec_paramgen_curve:P-256";
@@ -185,7 +185,9 @@ class PemFilesTest {
         }
     }
 
-    /** Writes a secret as the kubelet does: into a new folder, followed by an atomic swap of the link {@code ..data}. */
+    /**
+     * Writes a secret as the kubelet does: into a new directory, followed by an atomic swap of the link {@code ..data}.
+     */
     private static TlsSettings mount(Path secret, String name) throws IOException {
         Path version = Files.createDirectory(secret.resolve(".." + name));
         Files.writeString(version.resolve("tls.crt"), read(name + ".crt"));
@@ -209,7 +211,7 @@ class PemFilesTest {
                 certificate.isEmpty() ? null : folder.resolve(certificate));
     }
 
-    /** Runs the checks of a start, including the handshake, and returns whose certificate is in use. */
+    /** Runs the startup checks, including the handshake, and returns the subject of the certificate in use. */
     private static String subjectOf(TlsSettings tls) {
         TlsStores stores = open(tls);
         stores.requireUsable(Instant.now());

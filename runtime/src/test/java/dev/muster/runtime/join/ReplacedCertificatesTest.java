@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes get another authority and new certificates while they serve. */
+/** Rotates the certificate authority and the certificates of three nodes while they serve requests. */
 class ReplacedCertificatesTest {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final int ENTITIES = 30;
@@ -37,7 +37,7 @@ class ReplacedCertificatesTest {
     @TempDir
     private Path folder;
 
-    private Authorities authorities;
+    private TestCertificates authorities;
 
     @AfterEach
     void stop() {
@@ -48,7 +48,7 @@ class ReplacedCertificatesTest {
     @Test
     @Tag("slow")
     void all_certificates_and_their_authority_are_replaced_under_load() throws Exception {
-        authorities = new Authorities(folder);
+        authorities = new TestCertificates(folder);
         authorities.found("old");
         authorities.found("new");
         for (int i = 0; i < 3; i++) {
@@ -74,7 +74,7 @@ class ReplacedCertificatesTest {
         isOver = true;
         load.join();
 
-        // It joins only if the three show their new certificates also where they connect.
+        // The fourth node can join only if the other three also present their new certificates on outgoing connections.
         Node fourth = start(mount("node-3", "new-0", "new"));
         assertThat(IntStream.range(0, ENTITIES)
                         .mapToLong(id -> fourth.entity(Tally.class, "t" + id).await(new Tally.Get()))
@@ -105,7 +105,7 @@ class ReplacedCertificatesTest {
         return node;
     }
 
-    /** Fails with the first request that does. */
+    /** Sends requests until the test is over. The future fails as soon as a request fails. */
     private CompletableFuture<Void> load(Node node) {
         return CompletableFuture.runAsync(
                 () -> {
@@ -117,21 +117,24 @@ class ReplacedCertificatesTest {
                 task -> new Thread(task, "load").start());
     }
 
-    /** The first node's files are written over; the others get theirs as from Kubernetes. */
+    /** Overwrites the first node's files in place, and updates those of the other two as Kubernetes would. */
     private void replaceAll(String prefix, String... trusted) throws Exception {
         write(folder.resolve("node-0"), prefix + 0, trusted);
         mount("node-1", prefix + 1, trusted);
         mount("node-2", prefix + 2, trusted);
     }
 
-    /** As a kubelet has a secret: each file is a link through {@code ..data}, which is a link to the present version. */
+    /**
+     * Writes the stores as the kubelet mounts a secret: each file is a symbolic link through {@code ..data}, which
+     * links to the current version.
+     */
     private TlsSettings mount(String name, String key, String... trusted) throws Exception {
         Path volume = Files.createDirectories(folder.resolve(name));
         Path version = Files.createTempDirectory(volume, "..version");
         write(version, key, trusted);
         Path link = Files.createSymbolicLink(volume.resolve("..data_tmp"), version.getFileName());
         Files.move(link, volume.resolve("..data"), ATOMIC_MOVE);
-        TlsSettings files = Authorities.storesIn(volume);
+        TlsSettings files = TestCertificates.storesIn(volume);
         for (Path file : List.of(files.keyStore(), files.trustStore())) {
             if (!Files.isSymbolicLink(file)) {
                 Files.createSymbolicLink(file, Path.of("..data").resolve(file.getFileName()));
@@ -141,7 +144,7 @@ class ReplacedCertificatesTest {
     }
 
     private void write(Path place, String key, String... trusted) throws Exception {
-        TlsSettings files = Authorities.storesIn(place);
+        TlsSettings files = TestCertificates.storesIn(place);
         Files.write(files.keyStore(), authorities.keyStore(key));
         Files.write(files.trustStore(), authorities.trustStore(trusted));
     }
@@ -153,15 +156,21 @@ class ReplacedCertificatesTest {
         }
     }
 
-    /** The same context for each connection, so that it resumes its sessions where a node lets it. */
+    /**
+     * Creates a client context. Tests reuse it across connections, so that it resumes TLS sessions if a node allows
+     * that.
+     */
     private static SSLContext context(TlsSettings files) throws Exception {
-        TlsStores stores = new TlsStores(TlsStores.FileSnapshot.readConsistently(files), Authorities.PASSWORD);
+        TlsStores stores = new TlsStores(TlsStores.FileSnapshot.readConsistently(files), TestCertificates.PASSWORD);
         SSLContext context = SSLContext.getInstance("TLSv1.3");
         context.init(stores.keyManagers(), stores.trustManagers(), null);
         return context;
     }
 
-    /** Whose certificate a node shows on a new connection; empty if it ends that connection, which is how TLS 1.3 refuses a client. */
+    /**
+     * Returns the subject of the certificate that the node presents on a new connection, or empty if the node closes
+     * the connection, which is how TLS 1.3 rejects a client.
+     */
     private static Optional<String> shownBy(Node node, SSLContext peer) {
         var contact = node.self().node().contactPoint();
         try (SSLSocket socket = (SSLSocket) peer.getSocketFactory().createSocket(contact.host(), contact.port())) {

@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ProcessTerminatorTest {
-    /** As the second of two nodes logs it when the first was killed. */
+    /** The decision that the second of two nodes logs after the first was killed. */
     private static final String LOST = "downing-decision/1 self=b:2#2 ground=LOST victims=b:2#2 strategy=keep-majority/"
             + " verdict=DOWN_REACHABLE judged= spared= members=a:1#1/UP/1/dc-default,b:2#2/UP/2/dc-default"
             + " accusations=b:2#2/a:1#1 seen=b:2#2 swim=a:1#1/SUSPECT,b:2#2/ALIVE isolation=ISOLATED";

@@ -11,7 +11,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** The entities of several releases of one application. */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
 final class Shop {
-    /** While this is set, the handlers of {@code Tip} and {@code Write} throw, so such a message stays in the outbox of its sender. */
+    /**
+     * While this is set, the handlers of {@code Tip} and {@code Write} throw, so such a message stays in the outbox of
+     * its sender.
+     */
     static final AtomicBoolean RECEIVERS_FAIL = new AtomicBoolean();
 
     private Shop() {}
@@ -22,7 +25,7 @@ final class Shop {
         }
     }
 
-    /** Has no tips. */
+    /** The release without the request {@code Tip}. */
     @Wire("Till")
     static final class PlainTill extends EventSourcedEntity<PlainTill, Long, PlainTill.Added> {
         record Added(long cents) {}

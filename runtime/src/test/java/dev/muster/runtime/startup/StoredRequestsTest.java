@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Releases that follow each other on one store while messages, reminders and workflows are pending. */
+/** Starts successive releases on one store while messages, reminders and workflows are pending. */
 @SuppressWarnings("try") // some nodes are only started and stopped
 class StoredRequestsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);

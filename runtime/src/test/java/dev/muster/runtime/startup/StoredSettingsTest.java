@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts with a setting that differs from the one with which the data was stored. */
+/** Starts nodes with a setting that differs from the value with which their data was stored. */
 class StoredSettingsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);
@@ -141,7 +141,7 @@ class StoredSettingsTest {
         }
     }
 
-    /** Makes the store look as an older version of Muster left it. */
+    /** Deletes the matching state rows, to simulate a store written by an older version of Muster. */
     private void deleteStates(String pattern) throws SQLException {
         try (Connection file = DriverManager.getConnection("jdbc:sqlite:" + data.resolve("journal.db"));
                 Statement statement = file.createStatement()) {

@@ -35,7 +35,10 @@ class EventStreamTest {
     private final AtomicReference<String> view = new AtomicReference<>("first");
     private final AtomicBoolean isOtherOnce = new AtomicBoolean();
     private final AtomicInteger visitors = new AtomicInteger();
-    /** The first is quick, as a client comes, and the next lasts until the test ends. */
+    /**
+     * Counts the snapshots of {@code /slow}. The first, taken when a client connects, returns immediately; the second
+     * blocks until the test ends.
+     */
     private final CountDownLatch slowSnapshots = new CountDownLatch(2);
 
     private final CountDownLatch end = new CountDownLatch(1);
@@ -120,7 +123,10 @@ class EventStreamTest {
         assertThat(next(reader(connect()), "first")).isEqualTo("first");
     }
 
-    /** Also an interrupt does not end a snapshot that is not ours. */
+    /**
+     * Blocks until the test ends if {@code isToWait} is set. Ignores interrupts, as an application's snapshot function
+     * might.
+     */
     private void awaitEnd(boolean isToWait) {
         while (isToWait && end.getCount() > 0) {
             LockSupport.parkNanos(1_000_000);
@@ -217,7 +223,10 @@ class EventStreamTest {
         return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
     }
 
-    /** The next data that begins so; the transfer encoding may cut a long line, so only its beginning counts. */
+    /**
+     * Returns the data of the next event that starts with {@code beginning}. Only the prefix is compared, because
+     * chunked encoding can split a long line.
+     */
     private static String next(BufferedReader reader, String beginning) throws IOException {
         int heartbeats = 0;
         String line = reader.readLine();

@@ -146,7 +146,7 @@ class PagesTest {
         return request;
     }
 
-    /** A GET to some other server. */
+    /** A fake GET request, as another HTTP server would pass it to {@link Pages}. */
     private static final class Request implements Exchange {
         private final String path;
         private final Map<String, String> headers;

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class WebServerTest {
-    /** More than the buffers of a connection hold. */
+    /** A response size, in bytes, that exceeds the socket buffers of a connection. */
     private static final int LARGE = 32 << 20;
 
     private static final Duration PATIENCE = Duration.ofMinutes(1);

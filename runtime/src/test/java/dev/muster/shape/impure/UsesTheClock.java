@@ -2,7 +2,7 @@ package dev.muster.shape.impure;
 
 import dev.muster.membership.wire.Pure;
 
-/** What a core must not be: something that asks for the time. */
+/** Deliberately violates the purity rules by reading the clock. */
 @Pure
 public final class UsesTheClock {
     private UsesTheClock() {}

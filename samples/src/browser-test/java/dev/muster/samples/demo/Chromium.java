@@ -17,7 +17,10 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** Debian's chromium for the tests of one class. The pages of a test are closed after it, and assertions about them wait for two minutes. */
+/**
+ * Debian's chromium for the tests of one class. The pages of a test are closed after it, and assertions about them wait
+ * for two minutes.
+ */
 final class Chromium implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
     private static final double PATIENCE_MILLIS = 120_000;
 

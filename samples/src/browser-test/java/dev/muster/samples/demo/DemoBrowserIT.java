@@ -121,7 +121,9 @@ class DemoBrowserIT {
         return cluster.client(cluster.living().get(0)).visits().orElseThrow();
     }
 
-    /** The node that hosts visits and has for longer than the pause between two rebalances, so that it does not move it. */
+    /**
+     * The node that hosts visits and has for longer than the pause between two rebalances, so that it does not move it.
+     */
     private NodeProcess awaitOwner() throws InterruptedException {
         Optional<NodeProcess> owner = Optional.empty();
         long sinceNanos = System.nanoTime();

@@ -15,7 +15,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** Stands before a node as nginx does by default: under another name and a prefix, with the node's address for a Host. */
+/**
+ * Stands before a node as nginx does by default: under another name and a prefix, with the node's address for a Host.
+ */
 final class ReverseProxy implements AutoCloseable {
     private static final String PREFIX = "/ops/node-1";
 

@@ -198,7 +198,7 @@ final class DemoCluster implements AutoCloseable {
                 attachment.map(address -> Integer.toString(address.port())).orElse("0");
         List<String> flags = new ArrayList<>(store.jvmFlags());
         flags.add("-Dmuster.web-token-file=" + tokenFile());
-        attachment.map(DemoCluster::addressFlags).ifPresent(flags::addAll);
+        attachment.map(DemoCluster::addressJvmFlags).ifPresent(flags::addAll);
         String data = directory.resolve("data").toString();
         List<String> arguments =
                 List.of("--port", port, "--web", "0", "--data", data, "--seeds", String.join(",", seeds));
@@ -221,7 +221,7 @@ final class DemoCluster implements AutoCloseable {
      * Passes the addresses as system properties, which Muster reads like a configuration file, because a node has no
      * command-line options for them.
      */
-    private static List<String> addressFlags(Attachment attachment) {
+    private static List<String> addressJvmFlags(Attachment attachment) {
         return List.of(
                 "-Dmuster.host=" + attachment.host(),
                 "-Dmuster.bind-host=" + attachment.bindHost(),

@@ -96,7 +96,7 @@ public final class DemoNode {
     private static void startParentWatcher(AtomicReference<@Nullable Node> runningNode, CountDownLatch stopSignal) {
         Thread watcher = new Thread(
                 () -> {
-                    ChildJvm.readParentLines(line -> onParentLine(line, runningNode.get()));
+                    ChildJvm.readParentLines(line -> markReportedMemberExited(line, runningNode.get()));
                     stopSignal.countDown();
                     try {
                         TimeUnit.SECONDS.sleep(SHUTDOWN_TIMEOUT_SECONDS);
@@ -114,7 +114,7 @@ public final class DemoNode {
      * Marks the member that the line names as exited. The parent sees an exit immediately, even when a proxy hides it
      * from other nodes.
      */
-    private static void onParentLine(String line, @Nullable Node node) {
+    private static void markReportedMemberExited(String line, @Nullable Node node) {
         if (node != null) {
             node.membership().members().stream()
                     .map(Member::node)

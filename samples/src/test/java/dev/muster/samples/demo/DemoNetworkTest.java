@@ -105,7 +105,7 @@ class DemoNetworkTest {
                 .containsExactly("  partitions are unavailable on this machine: it has no wires");
     }
 
-    /** A network that notes what is cut. */
+    /** A fake network that records which directions are cut. */
     private static final class Noted implements FaultyNetwork {
         private final SortedSet<Direction> cut = new TreeSet<>();
         private @Nullable Direction refused;

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The script {@code muster}, as a shell runs it. */
+/** Runs the {@code muster} script in a shell. */
 class LaunchScriptTest {
     private static final Path SCRIPT = Path.of("..", "muster").toAbsolutePath().normalize();
 

@@ -9,7 +9,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What a strict content security policy and a screen reader want of the page. */
+/** Checks that the demo page works with a strict content security policy and with a screen reader. */
 class PageTest {
     private static final Pattern SCRIPT = Pattern.compile("<script\\b[^>]*>([^<]*)</script>");
     private static final Pattern ELEMENT_BY_ID = Pattern.compile("element\\(\"([a-z-]+)\"\\)");

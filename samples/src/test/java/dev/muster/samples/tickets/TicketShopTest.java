@@ -17,7 +17,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The whole shop on one node. */
+/** Runs the whole shop on one node. */
 class TicketShopTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 

@@ -858,7 +858,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
             backlog.startHandOffGracePeriod(System.nanoTime());
             return;
         }
-        // Passivation continues once that write has committed.
+        // If delivery progress must be stored first, passivation continues once the write has committed.
         if (entities.inputDispatcher().storeDeliveryProgress(requireInstance())) {
             return;
         }

@@ -99,7 +99,9 @@ final class EventCounter {
         long to = 0;
         for (Checkpoint checkpoint : checkpoints) {
             if (checkpoint.events() <= surplus) {
-                to = checkpoint.sequenceNr() + surplus - checkpoint.events(); // Each entry is at most one event.
+                // A journal entry holds at most one event, so deleting n entries after the checkpoint deletes at most n
+                // events.
+                to = checkpoint.sequenceNr() + surplus - checkpoint.events();
             }
         }
         return to;

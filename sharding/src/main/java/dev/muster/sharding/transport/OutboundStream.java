@@ -349,7 +349,7 @@ public final class OutboundStream implements Runnable {
                 transport.creditActor());
     }
 
-    /** Returns the next unchunked message, or null if there is none. */
+    /** Returns the next message that is small enough to send without chunking, or null if there is none. */
     private @Nullable EncodedItem peekNextItem() {
         while (nextItem == null) {
             StreamItem item = sequencer.pollSmall(this::poll);

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A component had another type when its value was stored. */
+/** Tests reading a number that was stored when its component had a different type. */
 class ExactNumberDeserializerTest {
     private enum Color {
         RED

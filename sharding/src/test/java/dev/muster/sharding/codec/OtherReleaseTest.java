@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What one release reads of the requests of another. */
-@SuppressWarnings("SameNameButDifferent") // two releases have the same names
+/** Tests how one release decodes the requests of another. */
+@SuppressWarnings("SameNameButDifferent") // the two releases use the same names
 class OtherReleaseTest {
     private static final TypeProtocol OLD = new TypeProtocol(Old.class, Set.of(Old.Draw.class), new UpcastRegistry());
     private static final TypeProtocol NEW =
@@ -54,7 +54,7 @@ class OtherReleaseTest {
 
         sealed interface Shape permits Dot, Box {}
 
-        @SuppressWarnings("ArrayRecordComponent") // users may have them
+        @SuppressWarnings("ArrayRecordComponent") // user records may have array components
         record Dot(
                 int size,
                 boolean isBold,

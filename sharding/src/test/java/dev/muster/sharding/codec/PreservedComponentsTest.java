@@ -11,8 +11,8 @@ import java.math.BigDecimal;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** One release stores a state in place of that of another. */
-@SuppressWarnings("SameNameButDifferent") // as in releases of one entity
+/** Tests one release overwriting a state that another release stored. */
+@SuppressWarnings("SameNameButDifferent") // releases of one entity use the same names
 class PreservedComponentsTest {
     private static final TypeProtocol FIRST = TestProtocols.of(EntityType.of(First.class, First::new));
     private static final TypeProtocol SECOND = TestProtocols.of(EntityType.of(Second.class, Second::new));

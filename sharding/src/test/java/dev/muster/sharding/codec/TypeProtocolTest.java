@@ -68,7 +68,7 @@ class TypeProtocolTest {
                 .isEqualTo(FULL.trees());
     }
 
-    /** With methods that Jackson takes for properties of a bean. */
+    /** Has methods that Jackson would treat as bean properties. */
     public record Paid(long cents, boolean isLate) implements Request<Zoo, Void> {
         public String getCents() {
             return cents / 100.0 + " EUR";

@@ -22,8 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * What was stored stays readable. The bytes below are in journals: a test that fails here must be mended in the code, never by other
- * bytes. A purse had two forms before its present one.
+ * Checks that stored data stays readable. Existing journals contain the bytes below, so if a test fails, fix the code
+ * and never change the bytes. The purse's {@code Added} event has two earlier versions.
  */
 class VersionedCodecTest {
     private static final EnvelopeSerializer SERIALIZER = new EnvelopeSerializer(new ShardingStats());
@@ -32,7 +32,7 @@ class VersionedCodecTest {
     public static final class Purse extends EventSourcedEntity<Purse, Purse.Content, Purse.Change> {
         public record Put(int cents) implements Request<Purse, Integer> {}
 
-        /** Was a number of whole euros at first. */
+        /** Version 1 was a number of whole euros. */
         @Wire(version = 2)
         public record Content(int cents, String currency) {}
 
@@ -43,14 +43,14 @@ class VersionedCodecTest {
 
         public record Emptied() implements Change {}
 
-        /** Whole euros. */
+        /** Version 1, in whole euros. */
         @Wire("Added")
         record FirstAdded(long euros) {}
 
         @Wire(value = "Added", version = 2)
         record SecondAdded(int cents) {}
 
-        /** An event that there is no more. */
+        /** An event type that has been removed. */
         record Stolen(String by) {}
 
         public Purse() {

@@ -171,7 +171,7 @@ class BacklogTest {
                 "T", "t", new EncodedValue(request, Cbor.EMPTY), new Caller(3000), new IdempotencyKey("key", 0));
     }
 
-    /** Stands for a tell if it has no timeout. */
+    /** Represents a tell if the timeout is negative. */
     private static final class Caller implements OneWayReplyTo {
         private final long timeoutMillis;
 

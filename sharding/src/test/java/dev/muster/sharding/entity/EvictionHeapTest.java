@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class EvictionHeapTest {
     private final EvictionHeap<Nobody> heap = new ByNumber();
 
-    /** Sits anywhere. */
+    /** A placeholder entity. Its usage does not affect its position in the heap. */
     private record Nobody() implements Evictable {
         @Override
         public long lastUsedNanos() {

@@ -15,8 +15,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Lincheck's model checker on the mailbox, used as an entity uses it: whoever puts the first message runs the owner, which leaves when
- * nothing is there. However the steps fall, one thread at a time runs it, and every message that was taken in is handled.
+ * Runs Lincheck's model checker on the mailbox as an entity uses it: the thread that enqueues the first message runs
+ * the consumer, which stops when the mailbox is empty. In every interleaving, at most one thread runs the consumer at a
+ * time, and every accepted message is handled.
  */
 class MailboxInterleavingsTest {
     @Test
@@ -37,14 +38,17 @@ class MailboxInterleavingsTest {
                 .isThrownBy(() -> Interleavings.check(LeavesWithoutALook.class));
     }
 
-    /** An owner that leaves for good after each odd number of messages, and rests after each even one. */
+    /** A consumer that closes the mailbox after an odd number of messages, and goes idle after an even number. */
     public static class Leaving {
         final Mailbox mailbox = new Mailbox();
         private final AtomicInteger taken = new AtomicInteger();
         private final AtomicInteger runners = new AtomicInteger();
         private final List<Object> handled = new ArrayList<>();
 
-        /** Puts a message in, and runs the owner if it must. Says nothing that depends on the order of threads. */
+        /**
+         * Enqueues a message and runs the consumer if required. Returns nothing, because the result depends on the
+         * interleaving.
+         */
         @Operation
         public void put() {
             EnqueueResult enqueueResult = mailbox.enqueue("message");
@@ -76,7 +80,7 @@ class MailboxInterleavingsTest {
             return mailbox.tryClose();
         }
 
-        /** What was taken in has been handled. */
+        /** Checks that every accepted message has been handled. */
         @Validate
         public void allWereHandled() {
             if (handled.size() != taken.get()) {
@@ -85,7 +89,7 @@ class MailboxInterleavingsTest {
         }
     }
 
-    /** Believes that nothing has come. */
+    /** A faulty consumer that stops even if closing failed because a message had arrived. */
     public static class LeavesWithoutALook extends Leaving {
         @Override
         boolean close() {

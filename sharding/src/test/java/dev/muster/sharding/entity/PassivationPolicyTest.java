@@ -27,7 +27,7 @@ class PassivationPolicyTest {
 
     private PassivationPolicy<Guest> passivation = with(3, EvictionOrder.LEAST_RECENTLY_USED);
 
-    /** An entity in memory. */
+    /** A stub of an active entity. */
     private static final class Guest implements Evictable {
         final String name;
         long lastUsedNanos;
@@ -304,7 +304,10 @@ class PassivationPolicyTest {
         }
     }
 
-    /** Random uses of few entities by a machine and by a list that is searched each time. */
+    /**
+     * Applies random uses of a few entities to both the policy and a reference model that sorts all entities for each
+     * eviction.
+     */
     private void compareWithBookkeeper(int seed, EvictionOrder order) {
         RandomGenerator random = new Random(seed);
         int capacity = 1 + random.nextInt(20);

@@ -65,7 +65,7 @@ class StashTest {
         assertThat(room.poll()).isNull();
     }
 
-    /** Waits for an answer. */
+    /** A caller that expects a reply. */
     private enum Asking implements ReplyTo {
         SOMEBODY;
 

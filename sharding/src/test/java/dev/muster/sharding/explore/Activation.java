@@ -10,7 +10,7 @@ final class Activation {
     final int node;
     final int entity;
     final List<Item> mailbox = new ArrayList<>();
-    /** Whether anybody has run it: until then it waits for its first message. */
+    /** Whether the activation has run. Until then, it waits for its first message. */
     boolean hasRun;
 
     boolean present;

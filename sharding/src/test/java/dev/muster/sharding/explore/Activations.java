@@ -2,17 +2,20 @@ package dev.muster.sharding.explore;
 
 import dev.muster.sharding.explore.Item.Kind;
 
-/** The activations of entities on their owner, with their mailboxes: putting a message and closing are one step each. */
+/**
+ * Models entity activations and their mailboxes on the owning node. Enqueuing a message and closing a mailbox are each
+ * one atomic step.
+ */
 final class Activations {
-    private final World world;
+    private final DataPlaneModel world;
 
-    Activations(World world) {
+    Activations(DataPlaneModel world) {
         this.world = world;
     }
 
-    /** The activation that takes messages for an entity: the one there is, or a new one. */
-    int find(Host host, int entity) {
-        if (host.activations[entity] == Agent.NO_ACTIVATION) {
+    /** Returns the entity's current activation, creating one if there is none. */
+    int find(ModelNode host, int entity) {
+        if (host.activations[entity] == ModelThread.NO_ACTIVATION) {
             world.runs++;
             world.activations.put(world.runs, new Activation(world.runs, host.index, entity));
             host.activations[entity] = world.runs;
@@ -20,7 +23,7 @@ final class Activations {
         return host.activations[entity];
     }
 
-    /** The next item of a mailbox. */
+    /** Processes the next item in the activation's mailbox. */
     void run(Activation activation) {
         Item item = activation.mailbox.remove(0);
         activation.hasRun = true;
@@ -29,7 +32,7 @@ final class Activations {
             return;
         }
         if (!world.hosts.get(activation.node).leased) {
-            return; // refused
+            return; // The message is rejected.
         }
         if (!activation.present) {
             checkThatItIsAlone(activation);
@@ -38,12 +41,12 @@ final class Activations {
         world.handle(item);
     }
 
-    /** Nothing has come, and the entity is not in memory. */
+    /** Closes an activation whose mailbox is empty and whose entity is not in memory. */
     void close(Activation activation) {
         activation.closed = true;
-        Host host = world.hosts.get(activation.node);
+        ModelNode host = world.hosts.get(activation.node);
         if (host.activations[activation.entity] == activation.run) {
-            host.activations[activation.entity] = Agent.NO_ACTIVATION;
+            host.activations[activation.entity] = ModelThread.NO_ACTIVATION;
         }
         forgetUnused();
     }
@@ -53,11 +56,11 @@ final class Activations {
         activation.mailbox.add(Item.of(Kind.LEAVE, 0, 0));
     }
 
-    /** Nobody is on the way to the entities any more. */
-    void leave(Host host) {
+    /** Passivates all entities of a node once no sender can still reach them. */
+    void leave(ModelNode host) {
         host.leaving = true;
         for (int run : host.activations) {
-            if (run != Agent.NO_ACTIVATION) {
+            if (run != ModelThread.NO_ACTIVATION) {
                 world.activation(run).mailbox.add(Item.of(Kind.LEAVE, 0, 0));
             }
         }
@@ -72,7 +75,7 @@ final class Activations {
         }
     }
 
-    /** Forgets activations that nobody can reach any more, so that states which differ in nothing that matters are one. */
+    /** Removes activations that no agent can reach, so that equivalent states have the same digest. */
     private void forgetUnused() {
         world.activations
                 .values()

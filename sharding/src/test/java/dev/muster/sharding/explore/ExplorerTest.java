@@ -11,7 +11,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Every interleaving of small worlds: in order, once, none lost without a crash, one live activation, and nothing held for ever. */
+/**
+ * Explores every interleaving of small scenarios. Messages must be handled in order and at most once, none may be lost
+ * without a crash or held forever, and an entity may have only one live activation.
+ */
 class ExplorerTest {
     private static final Logger LOG = LoggerFactory.getLogger(ExplorerTest.class);
     private static final List<Integer> ONE_ON_EACH = List.of(0, 1);
@@ -84,13 +87,13 @@ class ExplorerTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void a_planted_fault_is_found(Fault fault) {
-        Explorer.Result<Step> result = Orders.explore(scenarioOf(fault), fault);
+        Explorer.Result<Step> result = ExplorableWorld.explore(scenarioOf(fault), fault);
 
         LOG.info("{} after {} states: {}", fault, result.states(), result.violation());
         assertThat(result.violation()).contains(Violation.class.getSimpleName());
     }
 
-    /** The least that shows it. */
+    /** Returns the smallest scenario that exposes the fault. */
     private static Scenario scenarioOf(Fault fault) {
         return switch (fault) {
             case NONE -> Scenario.of(ONE_ON_EACH, 2);
@@ -107,7 +110,7 @@ class ExplorerTest {
     }
 
     private static void isRight(Scenario scenario) {
-        Explorer.Result<Step> result = Orders.explore(scenario, Fault.NONE);
+        Explorer.Result<Step> result = ExplorableWorld.explore(scenario, Fault.NONE);
 
         LOG.info("{} states: {}", result.states(), scenario);
         assertThat(result.violation()).as("%s %s", scenario, result.schedule()).isEmpty();

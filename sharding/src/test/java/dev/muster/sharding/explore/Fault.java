@@ -1,27 +1,27 @@
 package dev.muster.sharding.explore;
 
-/** A mistake in the code around the state machines, which the exploration must find. */
+/** A bug injected into the code around the state machines, which the exploration must detect. */
 enum Fault {
-    /** The machines as they are. */
+    /** No bug is injected. */
     NONE,
-    /** An entity that has left memory closes its mailbox without a look whether something has come. */
+    /** A passivated entity closes its mailbox without checking for new messages. */
     CLOSES_WITHOUT_A_LOOK,
-    /** Who has found an activation puts its message there, although it has closed since. */
+    /** A sender enqueues into an activation that has closed since the lookup. */
     PUTS_INTO_CLOSED_MAILBOXES,
-    /** The shard stops before its entities have left memory. */
+    /** The shard stops before its entities have been passivated. */
     STOPS_WITH_ENTITIES_IN_MEMORY,
-    /** Nobody counts who is inside: a grace period is over at once. */
+    /** Threads inside the gate are not counted, so a grace period ends immediately. */
     NO_IN_FLIGHT_COUNT,
-    /** A route that asks opens at once to where its region believes the shard to be. */
+    /** A route opens to the region's cached shard location without waiting for the reply to its locate request. */
     OPENS_ON_A_GUESS,
-    /** A route is not told that a member was removed. */
+    /** A route is not notified when a member is removed. */
     KEEPS_ROUTES_TO_REMOVED_MEMBERS,
-    /** A flush counts, whatever its round. */
+    /** A flush marker is accepted regardless of its round. */
     IGNORES_ROUNDS,
-    /** A node that joins answers who owns a shard although it has no lease yet. */
+    /** A joining node replies to locate requests before it has a lease. */
     ANSWERS_WITHOUT_A_LEASE,
-    /** A node that leaves gives up a hand-off that takes long. */
+    /** A leaving node abandons a hand-off that takes too long. */
     FORGETS_THAT_IT_LEAVES,
-    /** A node that leaves stops a shard when Pekko says so, without waiting for its senders. */
+    /** A leaving node stops a shard as soon as Pekko requests it, without waiting for the shard's senders. */
     STOPS_BEFORE_IT_IS_AT_REST
 }

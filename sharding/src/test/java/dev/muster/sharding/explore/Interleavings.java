@@ -2,7 +2,7 @@ package dev.muster.sharding.explore;
 
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 
-/** How far Lincheck looks: random choices of six operations of three threads, each in many orders of their steps. */
+/** Runs Lincheck on random scenarios of six operations on three threads, each in many interleavings. */
 public final class Interleavings {
     private static final int FEW = 3;
     private static final int MANY = 20;
@@ -11,15 +11,15 @@ public final class Interleavings {
     private Interleavings() {}
 
     /**
-     * Runs the operations of a class.
+     * Model-checks the operations of a class on a few scenarios.
      *
-     * @throws org.jetbrains.lincheck.LincheckAssertionError when an order of steps is wrong
+     * @throws org.jetbrains.lincheck.LincheckAssertionError if an interleaving gives an incorrect result
      */
     public static void check(Class<?> operations) {
         check(operations, FEW);
     }
 
-    /** Does the same for many more choices. */
+    /** Model-checks the operations of a class on many more scenarios. */
     public static void checkMany(Class<?> operations) {
         check(operations, MANY);
     }

@@ -3,24 +3,24 @@ package dev.muster.sharding.explore;
 import dev.muster.simulation.StateDigest;
 import java.util.List;
 
-/** What lies in a queue of the model; what the numbers mean depends on the kind. */
+/** An element of a queue in the model. The meaning of the numbers depends on the kind. */
 record Item(Kind kind, int a, int b, int c, int epoch) {
     enum Kind {
-        /** A message to an entity (a) from a sender (b) with its number (c). */
+        /** A message to an entity (a) from a sender (b), with its sequence number (c). */
         MESSAGE,
-        /** The last under an epoch (a), of a round (b). */
+        /** The flush marker of an epoch (a) and a round (b). */
         FLUSHED,
-        /** A question of a node (a) with its attempt (b). */
+        /** A locate request from a node (a), with its attempt number (b). */
         LOCATE_SHARD,
-        /** An entity is to leave memory. */
+        /** A request to passivate an entity. */
         LEAVE,
-        /** The coordinator takes the shard away. */
+        /** The coordinator's request to hand off the shard. */
         HAND_OFF,
-        /** Answer to an attempt (a), with an epoch (b). */
+        /** The reply to a locate attempt (a), with the epoch (b). */
         SHARD_LOCATED,
-        /** Hold: an epoch (a) and a round (b). */
+        /** A request to hold new messages and flush, for an epoch (a) and a round (b). */
         DRAIN_SHARD,
-        /** An epoch (a) is over. */
+        /** The notification that an epoch (a) has ended. */
         SHARD_RELEASED
     }
 
@@ -36,7 +36,7 @@ record Item(Kind kind, int a, int b, int c, int epoch) {
         return new Item(kind, a, b, c, newEpoch);
     }
 
-    @SuppressWarnings("EnumOrdinal") // a digest lasts no longer than the run
+    @SuppressWarnings("EnumOrdinal") // digests are never persisted
     static void digest(List<Item> items, StateDigest digest) {
         digest.add(items.size());
         for (Item item : items) {

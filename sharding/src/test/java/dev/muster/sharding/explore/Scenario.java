@@ -3,34 +3,34 @@ package dev.muster.sharding.explore;
 import java.util.List;
 
 /**
- * What a run of the model starts from.
+ * The configuration of a run of the model.
  *
- * @param nodes how many nodes there are; the first owns the shard at the start
+ * @param nodes the number of nodes; the first one initially owns the shard
  * @param senders the node of each sender
- * @param messages how many messages each sends to each entity
- * @param entities how many entities the shard has
- * @param limits how often what need not happen may happen
+ * @param messages the number of messages that each sender sends to each entity
+ * @param entities the number of entities in the shard
+ * @param limits how often each optional step may occur
  */
 record Scenario(int nodes, List<Integer> senders, int messages, int entities, Limits limits) {
     /**
-     * How often what need not happen may happen.
+     * Limits on how often each optional step may occur.
      *
-     * @param passivations of an entity
-     * @param handOffs begun
-     * @param surrenders of a hand-off that was begun
-     * @param retries before they are needed
-     * @param change what else happens to a node
+     * @param passivations the maximum number of passivations
+     * @param handOffs the maximum number of hand-offs started
+     * @param surrenders the maximum number of hand-offs abandoned
+     * @param retries the maximum number of premature retries
+     * @param change the membership change that may occur
      */
     record Limits(int passivations, int handOffs, int surrenders, int retries, Change change) {}
 
-    /** What happens to a node, at most once. */
+    /** A membership change, which occurs at most once. */
     enum Change {
         NONE,
-        /** The first one crashes. */
+        /** The first node crashes. */
         CRASHING,
-        /** The others have no lease at first. */
+        /** All nodes except the first start without a lease. */
         JOINING,
-        /** The first one leaves the cluster: its only hand-off is for good. */
+        /** The first node leaves the cluster, so its only hand-off is final. */
         LEAVING
     }
 

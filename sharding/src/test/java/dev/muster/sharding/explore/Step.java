@@ -1,51 +1,51 @@
 package dev.muster.sharding.explore;
 
-/** One thing that happens next. */
+/** One atomic transition of the model. */
 record Step(Kind kind, int a, int b) {
     enum Kind {
-        /** A sender (a) goes on. */
+        /** A sender (a) takes its next step. */
         SEND,
-        /** The end of the stream from a node (a) at another (b) goes on. */
+        /** The receiving end of the stream from node (a) to node (b) takes its next step. */
         STREAM,
-        /** Who delivers what was held at a node (a) goes on. */
+        /** The thread that delivers the held messages of a node (a) takes its next step. */
         DRAIN,
-        /** A node's (a) region takes its next item. */
+        /** The region of a node (a) processes its next item. */
         REGION,
-        /** A node's (a) shard takes its next item. */
+        /** The shard of a node (a) processes its next item. */
         SHARD,
-        /** An activation (a) takes its next item. */
+        /** An activation (a) processes its next item. */
         ENTITY,
-        /** An activation (a) that has nothing to do closes. */
+        /** An idle activation (a) closes. */
         CLOSE,
-        /** A grace period (a) is over. */
+        /** A grace period (a) ends. */
         GRACE,
-        /** What the owner actor of a node (b) told another (a) arrives. */
+        /** A node (a) receives a message from the owner actor of a node (b). */
         TOLD,
-        /** The coordinator lets all regions forget the shard. */
+        /** The coordinator starts the hand-off, and all regions discard the shard's home. */
         BEGIN,
-        /** The shard has stopped at a node (a). */
+        /** The shard has stopped on a node (a). */
         STOPPED,
-        /** A crashed owner's (a) shard gets another home. */
+        /** The shard of a crashed owner (a) is reallocated. */
         REHOME,
-        /** A node (a) learns that another (b) was removed. */
+        /** A node (a) sees that another (b) was removed. */
         REMOVED,
-        /** A node (a) gets its first lease. */
+        /** A node (a) acquires its first lease. */
         LEASED,
-        /** The entity of an activation (a) is to be passivated. */
+        /** The entity of an activation (a) is selected for passivation. */
         PASSIVATE,
         /** A node (a) prepares a hand-off. */
         PREPARE,
         /** A node (a) begins to leave the cluster. */
         DEPART,
-        /** A node (a) gives its hand-off up. */
+        /** A node (a) abandons its hand-off. */
         SURRENDER,
         /** A node (a) crashes. */
         CRASH,
-        /** A node's (a) route is told that time has passed. */
+        /** The route of a node (a) receives a clock tick. */
         TICK
     }
 
-    /** Whether it need not happen. */
+    /** Returns whether a run may end without taking this step. */
     boolean isOptional() {
         return kind.compareTo(Kind.PASSIVATE) >= 0;
     }

@@ -1,6 +1,6 @@
 package dev.muster.sharding.explore;
 
-/** A promise of the data plane is broken. */
+/** Thrown when a guarantee of the data plane is violated. */
 final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1;
 

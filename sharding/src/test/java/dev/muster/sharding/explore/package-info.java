@@ -1,6 +1,7 @@
 /**
- * A model of the data plane around its real machines, and two ways to run it: every interleaving of a small one, and random schedules of
- * a large one. The exploration is that of an explicit-state model checker: depth first, with a set of visited states.
+ * A model of the data plane built around its real state machines. It runs in two ways: exhaustively over every
+ * interleaving of a small scenario, and with random schedules of a large one. The exhaustive search works like an
+ * explicit-state model checker: depth first, with a set of visited states.
  */
 @NullMarked
 package dev.muster.sharding.explore;

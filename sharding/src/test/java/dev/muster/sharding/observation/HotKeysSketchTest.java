@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 final class HotKeysSketchTest {
     private static final long SECOND = 1_000_000_000L;
     private static final Duration HALF_LIFE = Duration.ofSeconds(30);
-    /** All at one instant counts as one second's traffic; the decay of that second makes 1/2 of 1/30 less of it. */
+    /**
+     * Messages recorded at one instant count as one second of traffic. This factor corrects for the decay during half
+     * of that second, with a half-life of 30 seconds.
+     */
     private static final double OF_ONE_SECOND = 1.0117;
 
     @Test
@@ -177,7 +180,10 @@ final class HotKeysSketchTest {
         assertThat(summary.maxUntrackedRate()).as(name).isLessThanOrEqualTo(share * 1.001);
     }
 
-    /** Every known id is within its bounds, and every other below what others have at most. */
+    /**
+     * Asserts that the rate of every tracked id is within its error bounds, and that no other id exceeds the maximum
+     * untracked rate.
+     */
     private static void assertBounds(String name, List<String> stream, HotKeysSummary summary, int counters) {
         Map<String, Integer> exact = new TreeMap<>();
         stream.forEach(id -> exact.merge(id, 1, Integer::sum));

@@ -56,6 +56,7 @@ final class HotKeysTrackerTest {
         }
 
         double[] shards = feed.messageRatesByShard();
-        assertThat(shards[1] / shards[0]).isGreaterThan(0.8); // more when this runs slowly, as the early ones decay
+        // The ratio is higher on a slow machine, because the early counts decay.
+        assertThat(shards[1] / shards[0]).isGreaterThan(0.8);
     }
 }

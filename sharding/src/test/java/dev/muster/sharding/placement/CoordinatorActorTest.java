@@ -34,7 +34,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import scala.Option;
 
-/** The test is the coordinator's store and its regions. Shard 0 has a home, and the write that places 1, 2 and 3 is under way. */
+/**
+ * The test acts as the coordinator's store and its regions. Each test starts with shard 0 allocated and the write that
+ * allocates shards 1, 2 and 3 pending.
+ */
 class CoordinatorActorTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -55,7 +58,8 @@ class CoordinatorActorTest {
         Replicator.Get<?> read = start();
         store.reply(new Replicator.NotFound<>(read.key(), Option.empty()));
         register(region);
-        region.ignoreMsg(new ShardCoordinator$Internal$HostShard("0")::equals); // repeated, as the test starts no shard
+        // The coordinator repeats this, because the test starts no shard.
+        region.ignoreMsg(new ShardCoordinator$Internal$HostShard("0")::equals);
         ask("0");
         Replicator.Update<LWWRegister<ShardCoordinator$Internal$State>> first = nextWrite();
         List.of("1", "2", "3").forEach(this::ask);
@@ -63,7 +67,7 @@ class CoordinatorActorTest {
         assertThat(announcedTo(region)).containsExactly("0");
         batch = nextWrite();
         ask("0");
-        next(region, ShardCoordinator$Internal$ShardHome.class); // and all that came before it
+        next(region, ShardCoordinator$Internal$ShardHome.class); // Also consumes all earlier messages.
     }
 
     @AfterEach
@@ -153,7 +157,7 @@ class CoordinatorActorTest {
         coordinator.tell(new ShardCoordinator$Internal$GetShardHome(shard), region.getRef());
     }
 
-    @SuppressWarnings("unchecked") // a coordinator writes nothing else
+    @SuppressWarnings("unchecked") // a coordinator writes no other type
     private Replicator.Update<LWWRegister<ShardCoordinator$Internal$State>> nextWrite() {
         return store.expectMsgClass(Replicator.Update.class);
     }

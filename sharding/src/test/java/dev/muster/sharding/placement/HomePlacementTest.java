@@ -1,8 +1,8 @@
 package dev.muster.sharding.placement;
 
-import static dev.muster.sharding.placement.Movement.addresses;
-import static dev.muster.sharding.placement.Movement.owners;
-import static dev.muster.sharding.placement.Movement.ports;
+import static dev.muster.sharding.placement.ShardMovement.addresses;
+import static dev.muster.sharding.placement.ShardMovement.owners;
+import static dev.muster.sharding.placement.ShardMovement.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -128,7 +128,7 @@ final class HomePlacementTest {
     @Test
     void up_to_23_nodes_joining_and_leaving_move_at_most_1_7_times_what_the_node_hosts() {
         for (int count = 3; count < 23; count++) {
-            Movement movement = Movement.ofJoins(hosts -> owners(HomePlacement.of(hosts, SHARDS)), count, 10);
+            ShardMovement movement = ShardMovement.ofJoins(hosts -> owners(HomePlacement.of(hosts, SHARDS)), count, 10);
 
             assertThat(movement.perJoined()).as("%d hosts, %s", count, movement).isBetween(1.0, 1.7);
         }
@@ -137,7 +137,7 @@ final class HomePlacementTest {
     @Test
     void up_to_50_nodes_joining_moves_at_most_1_7_times_what_the_bound_forces() {
         for (int count = 3; count < 50; count++) {
-            Movement movement = Movement.ofJoins(hosts -> owners(HomePlacement.of(hosts, SHARDS)), count, 10);
+            ShardMovement movement = ShardMovement.ofJoins(hosts -> owners(HomePlacement.of(hosts, SHARDS)), count, 10);
 
             assertThat(movement.perForced()).as("%d hosts, %s", count, movement).isBetween(1.0, 1.7);
         }
@@ -147,9 +147,10 @@ final class HomePlacementTest {
     @Tag("slow")
     @ValueSource(ints = {3, 5, 10, 20, 49})
     void neither_alternative_algorithm_moves_fewer_shards_under_the_same_bound(int count) {
-        Movement ours = Movement.ofJoins(hosts -> owners(HomePlacement.of(hosts, SHARDS)), count, 40);
-        Movement ring = Movement.ofJoins(hosts -> Rivals.ring(hosts, SHARDS), count, 40);
-        Movement inTurn = Movement.ofJoins(hosts -> Rivals.rendezvousInTurn(hosts, SHARDS), count, 40);
+        ShardMovement ours = ShardMovement.ofJoins(hosts -> owners(HomePlacement.of(hosts, SHARDS)), count, 40);
+        ShardMovement ring = ShardMovement.ofJoins(hosts -> AlternativePlacements.ring(hosts, SHARDS), count, 40);
+        ShardMovement inTurn =
+                ShardMovement.ofJoins(hosts -> AlternativePlacements.rendezvousInTurn(hosts, SHARDS), count, 40);
 
         assertThat(ours.perJoined())
                 .as("%d hosts: ours %s, ring %s, in turn %s", count, ours, ring, inTurn)

@@ -1,7 +1,7 @@
 package dev.muster.sharding.placement;
 
-import static dev.muster.sharding.placement.Movement.addresses;
-import static dev.muster.sharding.placement.Movement.ports;
+import static dev.muster.sharding.placement.ShardMovement.addresses;
+import static dev.muster.sharding.placement.ShardMovement.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -26,7 +26,7 @@ final class ShardAllocationTest {
     @ValueSource(ints = {3, 10, 22, 31, 46, 49})
     void a_join_or_leave_moves_only_the_shards_of_that_node(int count) {
         for (List<PlacementHost> hosts : List.of(ports(7001, count), addresses(7, count))) {
-            Fleet fleet = Fleet.of(new PlacementPolicy(SHARDS, 20), hosts, count);
+            PlacementSimulation fleet = PlacementSimulation.of(new PlacementPolicy(SHARDS, 20), hosts, count);
             PlacementHost late = PlacementHost.at("127.0.0.1:9999");
 
             fleet.join(late);
@@ -74,7 +74,8 @@ final class ShardAllocationTest {
     void random_membership_changes_keep_all_quotas_and_move_no_shard_twice() {
         for (long seed = 0; seed < 40; seed++) {
             Random random = new Random(seed);
-            Fleet fleet = Fleet.of(new PlacementPolicy(64, 1 + random.nextInt(8)), List.of(anyHost(0, random)), seed);
+            PlacementSimulation fleet = PlacementSimulation.of(
+                    new PlacementPolicy(64, 1 + random.nextInt(8)), List.of(anyHost(0, random)), seed);
             List<PlacementHost> members = new ArrayList<>(fleet.hosts());
             for (int change = 1; change <= 30; change++) {
                 if (members.size() < 2 || random.nextInt(12) > members.size()) {
@@ -105,7 +106,7 @@ final class ShardAllocationTest {
     @Test
     void a_rolling_restart_moves_a_shard_when_its_host_leaves_and_moves_back_only_the_quota() {
         List<PlacementHost> hosts = ports(7001, 5);
-        Fleet fleet = Fleet.of(new PlacementPolicy(SHARDS, 20), hosts, 1);
+        PlacementSimulation fleet = PlacementSimulation.of(new PlacementPolicy(SHARDS, 20), hosts, 1);
 
         for (PlacementHost host : hosts) {
             int had = fleet.load(host.address());
@@ -122,7 +123,7 @@ final class ShardAllocationTest {
     @Test
     void a_surge_rollout_moves_each_shard_once() {
         List<PlacementHost> old = ports(7001, 5);
-        Fleet fleet = Fleet.of(new PlacementPolicy(SHARDS, 20), old, 1);
+        PlacementSimulation fleet = PlacementSimulation.of(new PlacementPolicy(SHARDS, 20), old, 1);
         old.forEach(host -> fleet.set(host, Eligibility.OUTDATED));
         int moves = 0;
 
@@ -144,7 +145,7 @@ final class ShardAllocationTest {
     @Test
     void an_in_place_rollout_prefers_restarted_hosts_without_overloading_them() {
         List<PlacementHost> hosts = ports(7001, 5);
-        Fleet fleet = Fleet.of(new PlacementPolicy(SHARDS, 20), hosts, 1);
+        PlacementSimulation fleet = PlacementSimulation.of(new PlacementPolicy(SHARDS, 20), hosts, 1);
         int moves = 0;
 
         for (int next = 0; next < hosts.size(); next++) {
@@ -169,7 +170,7 @@ final class ShardAllocationTest {
     @Test
     void the_first_upgraded_host_is_not_overloaded_when_others_crash() {
         List<PlacementHost> old = ports(7001, 10);
-        Fleet fleet = Fleet.of(new PlacementPolicy(SHARDS, 20), old, 1);
+        PlacementSimulation fleet = PlacementSimulation.of(new PlacementPolicy(SHARDS, 20), old, 1);
         old.forEach(host -> fleet.set(host, Eligibility.OUTDATED));
         fleet.join(PlacementHost.at("new:1"));
         assertThat(fleet.load("new:1")).isZero();
@@ -217,7 +218,7 @@ final class ShardAllocationTest {
                 new PlacementHost("a:3", 1, "a"),
                 new PlacementHost("b:1", 1, "b"));
 
-        Fleet fleet = Fleet.of(new PlacementPolicy(SHARDS, 20), hosts, 1);
+        PlacementSimulation fleet = PlacementSimulation.of(new PlacementPolicy(SHARDS, 20), hosts, 1);
 
         assertThat(fleet.zoneLoad("a")).isEqualTo(192);
         assertThat(hosts)
@@ -229,7 +230,7 @@ final class ShardAllocationTest {
         List<PlacementHost> hosts = ports(7001, 5);
         HomePlacement placement = HomePlacement.of(hosts, SHARDS);
 
-        Fleet fleet = Fleet.of(new PlacementPolicy(SHARDS, 20), hosts, 3);
+        PlacementSimulation fleet = PlacementSimulation.of(new PlacementPolicy(SHARDS, 20), hosts, 3);
 
         long home = hosts.stream()
                 .flatMap(host -> fleet.hosted().get(host.address()).stream()
@@ -245,7 +246,7 @@ final class ShardAllocationTest {
         assertThatIllegalArgumentException().isThrownBy(() -> allocation.hostFor(new ShardId(SHARDS)));
     }
 
-    /** Tries all numbers of shards that hosts and zones may have. */
+    /** Finds the minimum number of moves by trying every shard count that the host and zone quotas allow. */
     private static int fewestMoves(List<PlacementHost> hosts, int shards, int[] loads, int[] goal, int from) {
         if (from == goal.length) {
             int moves = 0;
@@ -285,8 +286,8 @@ final class ShardAllocationTest {
         return new PlacementHost("127.0.0.1:" + (7001 + number), 1 + random.nextInt(3), "z" + random.nextInt(3));
     }
 
-    /** Shares are means, rounded down or up: nobody is a whole shard away. */
-    private static void assertShares(Fleet fleet, String when) {
+    /** Asserts that every host and zone has its weighted share of the shards, rounded down or up. */
+    private static void assertShares(PlacementSimulation fleet, String when) {
         long total = fleet.hosts().stream().mapToLong(PlacementHost::weight).sum();
         int shards = fleet.hosted().values().stream().mapToInt(Collection::size).sum();
         for (PlacementHost host : fleet.hosts()) {

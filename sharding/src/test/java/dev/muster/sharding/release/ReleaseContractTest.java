@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@SuppressWarnings("SameNameButDifferent") // as in releases of one entity
+@SuppressWarnings("SameNameButDifferent") // releases of one entity use the same names
 class ReleaseContractTest {
     private static final TypeProtocol CART = TestProtocols.of(EntityType.of(Cart.class, Cart::new));
     private static final TypeProtocol BASKET = TestProtocols.of(EntityType.of(Basket.class, Basket::new));
@@ -44,7 +44,7 @@ class ReleaseContractTest {
         }
     }
 
-    /** The same under another name. */
+    /** The same entity as {@code Cart} under a different name. */
     static final class Basket extends DurableEntity<Basket, Basket.Content> {
         record Put(String item) implements Request<Basket, Void> {}
 

@@ -8,16 +8,19 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.release.World.Fault;
-import dev.muster.sharding.release.World.Release;
+import dev.muster.sharding.release.ReleaseSimulation.Fault;
+import dev.muster.sharding.release.ReleaseSimulation.Release;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Nodes of three releases come, go, and store what they may: each reads all that is stored, or does not serve. */
-@SuppressWarnings("SameNameButDifferent") // as in releases of one entity
+/**
+ * Simulates nodes of three releases that join, leave and store events. Every node must either be able to read all
+ * stored data or refuse to serve.
+ */
+@SuppressWarnings("SameNameButDifferent") // releases of one entity use the same names
 class ReleaseManagerTest {
     private static final int SEEDS = 1_000;
     private static final int STEPS = 400;
@@ -69,7 +72,7 @@ class ReleaseManagerTest {
         }
     }
 
-    /** Counts fractions, and still stores whole cents while the others serve. */
+    /** A release that supports fractional cents, but still stores whole cents while other releases are serving. */
     @Wire("Purse")
     static final class Third extends EventSourcedEntity<Third, Double, Third.Event> {
         record Get() implements Request<Third, Double> {}
@@ -102,7 +105,7 @@ class ReleaseManagerTest {
         int settled = 0;
         int refused = 0;
         for (int seed = 0; seed < SEEDS; seed++) {
-            World world = run(seed, Fault.NONE);
+            ReleaseSimulation world = run(seed, Fault.NONE);
             settled += world.settled;
             refused += world.refused;
         }
@@ -124,8 +127,8 @@ class ReleaseManagerTest {
         assertThat(found).isPositive();
     }
 
-    private static World run(int seed, Fault fault) {
-        World world = new World(RELEASES, new Random(seed), fault);
+    private static ReleaseSimulation run(int seed, Fault fault) {
+        ReleaseSimulation world = new ReleaseSimulation(RELEASES, new Random(seed), fault);
         for (int step = 0; step < STEPS; step++) {
             world.step();
         }

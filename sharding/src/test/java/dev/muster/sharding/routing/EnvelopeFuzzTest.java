@@ -15,8 +15,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Any bytes are an envelope, and the messages of a batch, or are refused. In the normal build the committed inputs run; with
- * {@code JAZZER_FUZZ=1} Jazzer looks for new ones. The first byte chooses the kind of envelope.
+ * Checks that arbitrary bytes are either decoded as an envelope, including the messages of a batch, or rejected. The
+ * first byte selects the kind of envelope. The normal build runs the committed inputs; with {@code JAZZER_FUZZ=1},
+ * Jazzer searches for new ones.
  */
 class EnvelopeFuzzTest {
     static final List<String> MANIFESTS = List.of("A", "E", "S", "L", "B", "C", "OB", "OO", "OC", "OR", "HP", "HD");

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Lincheck's model checker on the gate. Run one after the other, a use never finds that what it uses is dead; so a schedule in which it
- * does is no order of these operations. At the end each call has run.
+ * Runs Lincheck's model checker on the gate. In a sequential execution, a reader never sees a retired state, so an
+ * interleaving in which it does is not linearizable. At the end, every callback must have run.
  */
 class GateInterleavingsTest {
     @Test
@@ -31,13 +31,13 @@ class GateInterleavingsTest {
         assertThatExceptionOfType(LincheckAssertionError.class).isThrownBy(() -> Interleavings.check(RunsAtOnce.class));
     }
 
-    /** A state that is replaced, and dead after a grace period. */
+    /** A state that is replaced, and retired after a grace period. */
     public static class Guarded {
         final GracePeriodGate gate = new GracePeriodGate();
         private volatile int state;
         private volatile int dead = -1;
 
-        /** Whether what is used is dead while it is used. */
+        /** Reads the state inside the gate, and returns whether it was retired while in use. */
         @Operation
         public boolean use() {
             int ticket = gate.enter();
@@ -59,7 +59,7 @@ class GateInterleavingsTest {
             gate.afterGracePeriod(call);
         }
 
-        /** Each call has run, the last one last. */
+        /** Checks that the callback of the latest change has run, and that it ran last. */
         @Validate
         public void allCallsHaveRun() {
             if (dead != state - 1) {
@@ -68,7 +68,7 @@ class GateInterleavingsTest {
         }
     }
 
-    /** No period at all. */
+    /** A faulty variant that runs the callback without a grace period. */
     public static class RunsAtOnce extends Guarded {
         @Override
         void afterAll(Runnable call) {

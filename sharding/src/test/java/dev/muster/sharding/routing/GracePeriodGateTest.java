@@ -89,7 +89,10 @@ class GracePeriodGateTest {
         }
     }
 
-    /** Senders use what they read inside; a writer replaces it and declares the earlier one dead after a grace period. */
+    /**
+     * Senders read a state inside the gate, while a writer replaces it and retires the previous state after a grace
+     * period.
+     */
     private static final class Race {
         private final AtomicLong late = new AtomicLong();
         private final AtomicLong calls = new AtomicLong();
@@ -134,7 +137,7 @@ class GracePeriodGateTest {
             }
         }
 
-        @SuppressWarnings("ThreadPriorityCheck") // gives the writer time between the look and the use
+        @SuppressWarnings("ThreadPriorityCheck") // gives the writer time between the read and the use
         private void send() {
             while (!over.get()) {
                 int ticket = entry.enter();

@@ -44,14 +44,14 @@ final class LinkedNodes implements AutoCloseable {
     final LinkedNode left = new LinkedNode();
     final LinkedNode right = new LinkedNode();
 
-    /** Does something with what arrives. */
+    /** Receives the requests and flush markers that arrive at a node. */
     interface Taker {
         void request(NodeId from, int shard, long epoch, RequestDelivery delivery);
 
         void flushed(NodeId from, int stream, StreamItem.FlushMarker flushMarker);
     }
 
-    /** One of them. Until somebody takes what arrives, it is dropped. */
+    /** One of the two nodes. It drops incoming requests and flush markers until a receiver is set. */
     static final class LinkedNode implements AskTarget, TransportHandler {
         final ActorSystem system = ActorSystem.create(
                 "muster",
@@ -65,9 +65,9 @@ final class LinkedNodes implements AutoCloseable {
         final Queue<RequestDelivery> sentAgain = new ConcurrentLinkedQueue<>();
         final Queue<String> returned = new ConcurrentLinkedQueue<>();
 
-        /** What its member says; 0 for one of a former release. */
+        /** The maximum message size that the other node advertises, or 0 if it runs an earlier release. */
         volatile int largestMessage = 1 << 24;
-        /** Whether the other one is of the first release. */
+        /** Whether the other node runs the first release. */
         volatile boolean isOtherOfFirstRelease;
 
         private volatile @Nullable Taker taker;
@@ -185,7 +185,7 @@ final class LinkedNodes implements AutoCloseable {
         return new RequestDelivery("Counter", ask.entityId(), new Counter.Add(by), ask);
     }
 
-    /** What a delivery that has arrived would add. */
+    /** Returns the amount in a received {@code Add} request. */
     static long by(RequestDelivery delivery) {
         return ((Counter.Add) PROTOCOL.decodeRequest((EncodedValue) delivery.request())).by();
     }

@@ -43,20 +43,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** OutboundStreams and inbound streams between two actor systems over Artery on TCP. */
+/** Tests outbound and inbound streams between two actor systems over Artery on TCP. */
 @Timeout(180)
 @Tag("slow")
 class StreamsTest {
     private static final Duration LONG = Duration.ofMinutes(10);
 
-    /** Opened at the end in any case, so that no thread of an inbound stream stays behind. */
+    /** Always released after each test, so that no inbound stream thread stays blocked. */
     private final CountDownLatch stalled = new CountDownLatch(1);
 
     private final LinkedNodes nodes = new LinkedNodes();
     private final LinkedNodes.LinkedNode left = nodes.left;
     private final LinkedNodes.LinkedNode right = nodes.right;
 
-    /** Does something with each request, and keeps the rest. */
+    /** Passes each request to a callback and collects the flush markers. */
     private record Taking(BiConsumer<Long, RequestDelivery> requests, Queue<Object> flushes)
             implements LinkedNodes.Taker {
         static Taking each(BiConsumer<Long, RequestDelivery> requests) {
@@ -453,7 +453,10 @@ class StreamsTest {
         await(() -> right.tallies.incompleteBytes.sum() == 0);
     }
 
-    /** Small, large, and two small ones through one stream; the first one holds the receiver up, so that the window is too small for the large one. */
+    /**
+     * Sends a small message, a large one and two more small ones through one stream. The first blocks the receiver, so
+     * the window is too small for the large one.
+     */
     private Queue<String> sendLargeAndSmall(int large) {
         Queue<String> arrived = new ConcurrentLinkedQueue<>();
         right.takes(new LinkedNodes.Taker() {
@@ -475,7 +478,7 @@ class StreamsTest {
         return arrived;
     }
 
-    /** The id of an entity whose requests take the same stream. */
+    /** Returns the id of another entity whose requests use the same stream. */
     private String idBeside(String entityId) {
         OutboundStreams streams = left.streamsTo(right);
         return IntStream.range(0, 100)

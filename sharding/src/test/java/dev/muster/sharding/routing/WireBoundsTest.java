@@ -27,12 +27,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What is encoded can be decoded, up to and just beyond each bound, as request, reply, event and state. */
+/**
+ * Checks that every value that can be encoded can also be decoded, up to and just beyond each limit, as a request,
+ * reply, event and state.
+ */
 class WireBoundsTest {
     private static final TypeProtocol PROTOCOL = new TypeProtocol(Vault.class, Set.of(Put.class), new UpcastRegistry());
     private static final EnvelopeSerializer SERIALIZER = new EnvelopeSerializer(new ShardingStats());
 
-    /** Holds anything. */
+    /** A value with a component for each limit under test. */
     public record Content(
             @Nullable Content inside,
             Map<String, String> named,
@@ -56,7 +59,7 @@ class WireBoundsTest {
         }
     }
 
-    /** One way that a value takes. */
+    /** One encode-and-decode path: request, reply, event or state. */
     record Way(String name, UnaryOperator<Content> there) {
         @Override
         public String toString() {

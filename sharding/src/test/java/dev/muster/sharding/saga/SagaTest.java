@@ -13,19 +13,20 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tries all orders in which things can happen to a workflow of three steps: messages and calls that work, are refused or fail, calls that have worked
- * though nobody hears of it, deadlines, people who want it undone, answers that come late, results that cannot be kept, and functions that refuse on a later attempt. After each input it starts again from what is stored.
+ * Explores every order of inputs to a three-step workflow: messages and calls that succeed, are rejected or fail;
+ * successful calls whose reply is lost; deadlines; aborts by an operator; late replies; results that cannot be stored;
+ * and step functions that reject a later attempt. The saga is rebuilt from its stored progress after each input.
  */
 class SagaTest {
     private static final int MAX_FAILURES = 3;
-    /** The second one calls a service outside; the last one cannot be undone. */
+    /** The second step calls an external service, and the last one has no compensation. */
     private static final List<StepPolicy> RULES =
             List.of(new StepPolicy("a", true, 1, 1), new StepPolicy("b", true, 2, 1), new StepPolicy("c", false, 1, 1));
 
     /**
-     * A workflow and the world around it.
+     * The state of a workflow and of its external effects.
      *
-     * @param effects the steps that have had their effect, and have not been undone
+     * @param effects the steps that have taken effect and have not been compensated
      */
     private record Moment(SagaProgress progress, Set<String> effects) {
         Moment after(Consumer<Saga> input) {

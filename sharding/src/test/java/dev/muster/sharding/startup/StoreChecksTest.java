@@ -37,7 +37,10 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 import org.junit.jupiter.api.Test;
 
-/** The checks before the join, on a store in memory. The module {@code runtime} tests them on real nodes. */
+/**
+ * Tests the checks that run before a node joins, against an in-memory store. The {@code runtime} module tests them on
+ * real nodes.
+ */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
 class StoreChecksTest {
     private static final String EVENT_LOG = "muster.persistence.cassandra.journal.event-log";
@@ -196,7 +199,7 @@ class StoreChecksTest {
         final Map<String, Object> states = new ConcurrentHashMap<>();
         final Map<String, Object> snapshots = new ConcurrentHashMap<>();
 
-        /** How many of the next reads of snapshots fail. */
+        /** The number of upcoming snapshot reads that fail. */
         final AtomicInteger failingReads = new AtomicInteger();
 
         @Override

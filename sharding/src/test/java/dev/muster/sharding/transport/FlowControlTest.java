@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Both sides of a stream's flow control, with a network between them that loses, repeats and overtakes. */
+/** Tests both sides of a stream's flow control over a network that loses, duplicates and reorders messages. */
 class FlowControlTest {
     private static final StreamPosition LIMIT = new StreamPosition(8, 64, 4_000);
     private static final StreamPosition STEP = new StreamPosition(2, 16, 1_000);
@@ -21,17 +21,17 @@ class FlowControlTest {
     private static final int DISTURBED_STEPS = 2_000;
     private static final int CALM_STEPS = 200;
 
-    /** What a return says. */
+    /** The meaning of a credit message. */
     private enum Says {
-        /** Up to where all has been taken, as it is. */
+        /** The absolute position up to which the receiver has consumed the stream, as in production. */
         POSITION,
-        /** How much has been taken since the last return: then a repeated one counts twice. */
+        /** The amount consumed since the previous credit, so that a duplicated credit counts twice. */
         DIFFERENCE
     }
 
     private record Batch(StreamPosition before, int messages, int bytes) {}
 
-    /** More was under way than the receiver has promised to take. */
+    /** Thrown when more data is in flight than the receiver's window allows. */
     private static final class TooMuch extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -62,7 +62,7 @@ class FlowControlTest {
         });
     }
 
-    /** No time passes here, so credit that waits for its delay never comes. */
+    /** The clock does not advance in this test, so delayed credit is never sent. */
     @ParameterizedTest(name = "1024 batches of {0} messages and {1} bytes get {2} returns")
     @CsvSource({"1, 50, 16", "8, 400, 32", "64, 3200, 256", "1, 32768, 512"})
     void a_fast_receiver_sends_few_credits_and_never_blocks_the_sender(int messages, int bytes, int returns) {
@@ -115,7 +115,7 @@ class FlowControlTest {
             }
         }
 
-        /** How many messages arrive when all that is sent does, in order. */
+        /** Returns the number of messages that arrive once the network delivers everything in order. */
         long takenInCalm() {
             long before = reached.messages();
             for (int step = 0; step < CALM_STEPS; step++) {
@@ -176,7 +176,7 @@ class FlowControlTest {
             window.onCredit(credited);
         }
 
-        /** So much further, but not beyond what was sent. */
+        /** Advances a position by a distance, but not beyond what was sent. */
         private StreamPosition behind(StreamPosition from, StreamPosition distance) {
             StreamPosition sent = window.sent();
             return new StreamPosition(

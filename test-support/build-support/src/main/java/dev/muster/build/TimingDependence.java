@@ -83,7 +83,7 @@ final class TimingDependence {
             if (TIMING_DEPENDENT_API.matcher(bytecode).find()) {
                 return true;
             }
-            // Every nested class names its enclosing class, whether or not it uses it.
+            // Skip enclosing classes, because a nested class file always refers to them, even if it does not use them.
             PROJECT_CLASS
                     .matcher(bytecode)
                     .results()

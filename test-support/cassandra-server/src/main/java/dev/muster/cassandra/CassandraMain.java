@@ -42,7 +42,10 @@ final class CassandraMain {
         }
     }
 
-    /** Runs until the process ends. A file spares the parent process a driver or a JMX port. */
+    /**
+     * Writes the number of live servers to {@code file} whenever it changes, until the process exits. The parent polls
+     * the file, so it needs no CQL driver or JMX port.
+     */
     private static void reportLiveServers(Path file)
             throws ReflectiveOperationException, IOException, InterruptedException {
         Class<?> type = Class.forName("org.apache.cassandra.gms.Gossiper");

@@ -53,14 +53,14 @@ public final class CassandraProxy implements AutoCloseable {
     }
 
     /** Delays the next request, and everything after it on its connection, until the returned latch is counted down. */
-    public CountDownLatch holdRequest() {
+    public CountDownLatch holdNextRequestUntilReleased() {
         CountDownLatch release = new CountDownLatch(1);
         heldRequest.set(release);
         return release;
     }
 
-    /** Returns whether the request that {@link #holdRequest} waits for has arrived. */
-    public boolean isHolding() {
+    /** Returns whether the request to hold has arrived. Meaningful only after {@link #holdNextRequestUntilReleased}. */
+    public boolean hasInterceptedRequest() {
         return heldRequest.get() == null;
     }
 

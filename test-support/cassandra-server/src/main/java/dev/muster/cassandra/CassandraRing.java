@@ -35,8 +35,8 @@ public final class CassandraRing implements AutoCloseable {
             "-Xmx768m",
             // Cassandra otherwise closes its standard output, and with it the log, once it has started.
             "-Dcassandra-foreground=yes",
-            // The default derives from the ring delay, which is zero here. Peers that are still starting would be
-            // evicted from gossip.
+            // The gossip quarantine delay defaults to a multiple of the ring delay, which is zero here. Without this
+            // flag, peers that are still starting would be evicted from gossip.
             "-Dcassandra.gossip_quarantine_delay_ms=60000");
 
     /**
@@ -146,7 +146,7 @@ public final class CassandraRing implements AutoCloseable {
     private void awaitRunningServers() throws IOException, InterruptedException {
         List<Server> running = servers.stream().filter(Server::isRunning).toList();
         for (Server server : running) {
-            server.process().awaitClients();
+            server.process().awaitAcceptingConnections();
         }
         long deadlineNanos = System.nanoTime() + GOSSIP_TIMEOUT.toNanos();
         for (Server server : running) {

@@ -101,7 +101,7 @@ public final class CassandraServer implements AutoCloseable {
         Endpoint endpoint = new Endpoint(LOOPBACK, requireFreePort(port), storagePort, List.of(LOOPBACK));
         CassandraServer server = spawn(directory, endpoint, CommitLogSync.PERIODIC, launch);
         try {
-            server.awaitClients();
+            server.awaitAcceptingConnections();
             return server;
         } catch (IllegalStateException | InterruptedException failed) {
             server.close();
@@ -149,7 +149,7 @@ public final class CassandraServer implements AutoCloseable {
         process.destroyForcibly().onExit().join();
     }
 
-    void awaitClients() throws InterruptedException {
+    void awaitAcceptingConnections() throws InterruptedException {
         long startNanos = System.nanoTime();
         while (!isReachable()) {
             if (process.waitFor(100, TimeUnit.MILLISECONDS)) {

@@ -15,25 +15,25 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Measures a network from inside: a process in a node's place that takes commands on its standard input, answers each with
- * one line, and ends with its input.
+ * Measures a network from the position of a node. The process reads commands from standard input, answers each with one
+ * line, and exits when its input ends.
  *
  * <pre>
- * udp-listen port                              ok
- * udp-send host port count bytes perSecond     sent= micros=; 0 per second: as fast as it can
- * tcp-listen port bytes                        ok; streams are frames of so many bytes
- * tcp-open host port mostMillis                ok, or failed=why
- * tcp-send count bytes perSecond mostMillis    sent= micros= failed=why, none or timeout
- * tcp-await mostMillis                         end= what a read on the opened connection sees: reset, closed, timeout
- * tcp-accepted mostMillis                      end= the same for the connection accepted last; none if there was none
- * figures expected quietMillis mostMillis      what has arrived, see {@link MeterFigures}; forgets it
- * counters                                     udpChecksumErrors= tcpChecksumErrors= tcpRetransmits= of its network
+ * udp-listen port                             ok
+ * udp-send host port count bytes perSecond    sent= micros= (a rate of 0 is unlimited)
+ * tcp-listen port bytes                       ok (streams consist of frames of that size)
+ * tcp-open host port maxMillis                ok, or failed=reason
+ * tcp-send count bytes perSecond maxMillis    sent= micros= failed=reason, none or timeout
+ * tcp-await maxMillis                         end=reset, closed or timeout, from a read on the opened connection
+ * tcp-accepted maxMillis                      the same for the last accepted connection, or end=none
+ * figures expected quietMillis maxMillis      returns and resets the {@link MeterFigures}
+ * counters                                    udpChecksumErrors= tcpChecksumErrors= tcpRetransmits= of the namespace
  * </pre>
  */
 public final class Meter {
     private final InetAddress bindHost;
     private final InetAddress outboundHost;
-    private final MeterTally tally = new MeterTally();
+    private final MeterCounters tally = new MeterCounters();
     private final MeterStreams streams;
 
     private Meter(String bindHost, String outboundHost) throws IOException {
@@ -43,9 +43,9 @@ public final class Meter {
     }
 
     /**
-     * Serves until its input ends.
+     * Executes commands until standard input ends.
      *
-     * @param arguments the address to listen at, and the one to send from
+     * @param arguments the address to listen on and the address to send from
      */
     public static void main(String[] arguments) throws Exception {
         Meter meter = new Meter(arguments[0], arguments[1]);
@@ -133,7 +133,7 @@ public final class Meter {
         }
     }
 
-    /** Waits until the frame of this number is due. */
+    /** Waits until frame {@code number} is due at the given rate. */
     static void pace(long startNanos, int number, int perSecond) {
         if (perSecond > 0) {
             long dueNanos = startNanos + number * 1_000_000_000L / perSecond;
@@ -143,7 +143,7 @@ public final class Meter {
         }
     }
 
-    /** A counter out of {@code /proc/net/snmp}, in which a line of names comes before each line of values. */
+    /** Reads a counter from {@code /proc/net/snmp}, where a line of names precedes each line of values. */
     private static String counter(String protocol, String name) throws IOException {
         List<List<String>> lines = new ArrayList<>();
         for (String line : Files.readAllLines(Path.of("/proc/self/net/snmp"))) {

@@ -4,18 +4,18 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What a {@link Meter} has received.
+ * Statistics about the frames that a {@link Meter} has received.
  *
- * @param received frames whose checksum matched, copies included
- * @param distinct different numbers among them
- * @param duplicates copies of a number that was there before
- * @param reordered first copies that came after one with a higher number
- * @param corrupt frames whose checksum did not match; counted nowhere else but in {@code bytes}
- * @param bytes of all frames
- * @param leastMicros the shortest time from sender to receiver, of first copies
- * @param medianMicros the median of these times
- * @param mostMicros the longest
- * @param spanMicros from the arrival of the first frame to that of the last
+ * @param received the number of frames with a valid checksum, including duplicates
+ * @param distinct the number of distinct sequence numbers among them
+ * @param duplicates the number of frames whose sequence number had already arrived
+ * @param reordered the number of first copies that arrived after a higher sequence number
+ * @param corrupt the number of frames with an invalid checksum, which are otherwise counted only in {@code bytes}
+ * @param bytes the total size of all frames
+ * @param leastMicros the minimum one-way latency of first copies
+ * @param medianMicros the median one-way latency
+ * @param mostMicros the maximum one-way latency
+ * @param spanMicros the time from the first arrival to the last
  */
 public record MeterFigures(
         int received,
@@ -28,7 +28,7 @@ public record MeterFigures(
         long medianMicros,
         long mostMicros,
         long spanMicros) {
-    /** Between the first arrival and the last. */
+    /** Returns the throughput between the first arrival and the last. */
     public double bytesPerSecond() {
         return bytes * 1e6 / Math.max(1, spanMicros);
     }
@@ -48,7 +48,7 @@ public record MeterFigures(
                 values.get("spanMicros"));
     }
 
-    /** The numbers of a line of {@code name=number}; words of another form are left out. */
+    /** Parses the {@code name=number} pairs of a line and ignores all other words. */
     static Map<String, Long> values(String line) {
         Map<String, Long> values = new HashMap<>();
         for (String word : line.split(" ", -1)) {

@@ -5,10 +5,10 @@ import java.util.Optional;
 import java.util.zip.CRC32;
 
 /**
- * What meters send to each other: a number, the sender's clock, a checksum of the rest, and filling.
+ * A frame that meters exchange. It consists of a checksum, a sequence number, the send time and padding.
  *
- * @param number counts up from 0
- * @param sentNanos {@link System#nanoTime} of the sender, which is the same clock in all processes of a Linux machine
+ * @param number the sequence number, starting at 0
+ * @param sentNanos the sender's {@link System#nanoTime}, which is the same clock in all processes of a Linux machine
  */
 record MeterFrame(long number, long sentNanos) {
     static final int MIN_BYTES = 20;
@@ -22,7 +22,7 @@ record MeterFrame(long number, long sentNanos) {
         return frame.putInt(0, checksumOf(frame.array(), bytes)).array();
     }
 
-    /** Empty if the checksum does not match. */
+    /** Decodes a frame, or returns empty if it is too short or its checksum does not match. */
     static Optional<MeterFrame> decoded(byte[] frame, int length) {
         if (length < MIN_BYTES || ByteBuffer.wrap(frame).getInt() != checksumOf(frame, length)) {
             return Optional.empty();

@@ -14,7 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A {@link Meter} in a place of a network. One thread asks. */
+/** Controls a {@link Meter} that runs as a child process at a network attachment. Not thread safe. */
 public final class MeterProcess implements AutoCloseable {
     private static final long MAX_SECONDS = 120;
 
@@ -28,7 +28,7 @@ public final class MeterProcess implements AutoCloseable {
         this.errors = errors;
     }
 
-    /** Starts one; {@link #ask} the first question, or {@link #awaitReady}, waits for it. */
+    /** Starts the process without waiting for it. Call {@link #awaitReady} before sending commands. */
     public static MeterProcess start(Attachment place) throws IOException {
         List<String> command = new ArrayList<>(place.commandPrefix());
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -41,7 +41,7 @@ public final class MeterProcess implements AutoCloseable {
         return new MeterProcess(process, errors);
     }
 
-    /** Waits until it serves. */
+    /** Waits until the meter accepts commands. */
     public MeterProcess awaitReady() {
         if (!readLine().equals("ready")) {
             throw new AssertionError("a meter does not start: " + errorText());
@@ -49,18 +49,18 @@ public final class MeterProcess implements AutoCloseable {
         return this;
     }
 
-    /** Its answer. */
+    /** Sends a command and returns the response. */
     public String ask(String command) {
         begin(command);
         return end();
     }
 
-    /** Its answer to a question it does not answer with an error; the numbers in it. */
+    /** Sends a command and returns the numeric values of the response. */
     public Map<String, Long> askNumbers(String command) {
         return MeterFigures.values(ask(command));
     }
 
-    /** Sends a command without waiting for the answer; {@link #end} is that. */
+    /** Sends a command without waiting. {@link #end} returns the response. */
     public void begin(String command) {
         try {
             process.getOutputStream().write((command + "\n").getBytes(StandardCharsets.UTF_8));
@@ -70,7 +70,7 @@ public final class MeterProcess implements AutoCloseable {
         }
     }
 
-    /** The answer to the command that has begun. */
+    /** Waits for the response to the command sent by {@link #begin}. */
     public String end() {
         String answer = readLine();
         if (answer.startsWith("error")) {
@@ -79,7 +79,10 @@ public final class MeterProcess implements AutoCloseable {
         return answer;
     }
 
-    /** What has arrived since the last time; waits for {@code expected} frames, or until none comes for a while. */
+    /**
+     * Returns the statistics since the previous call, once {@code expected} frames have arrived or none has for
+     * {@code quietMillis}.
+     */
     public MeterFigures figures(int expected, long quietMillis) {
         return MeterFigures.parse(ask("figures " + expected + " " + quietMillis + " 15000"));
     }
@@ -108,12 +111,12 @@ public final class MeterProcess implements AutoCloseable {
         }
     }
 
-    /** The process, which is the meter itself and no wrapper of it. */
+    /** Returns the meter's own process, not that of a wrapper command. */
     public Process process() {
         return process;
     }
 
-    /** Ends it; waits. */
+    /** Kills the process and waits for it to exit. */
     @Override
     public void close() {
         process.destroyForcibly();

@@ -12,15 +12,15 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The TCP side of a {@link Meter}. One thread asks. */
+/** Implements the TCP commands of a {@link Meter}. Commands must come from one thread. */
 final class MeterStreams {
     private final InetAddress bindHost;
     private final InetAddress outboundHost;
-    private final MeterTally tally;
+    private final MeterCounters tally;
     private volatile Accepted accepted = new Accepted();
     private Socket opened = new Socket();
 
-    /** How a connection from outside went. */
+    /** Records how an accepted connection or a background write ended. */
     private static final class Accepted {
         final CountDownLatch ended = new CountDownLatch(1);
         volatile String end = "none";
@@ -31,7 +31,7 @@ final class MeterStreams {
         }
     }
 
-    MeterStreams(InetAddress bindHost, InetAddress outboundHost, MeterTally tally) {
+    MeterStreams(InetAddress bindHost, InetAddress outboundHost, MeterCounters tally) {
         this.bindHost = bindHost;
         this.outboundHost = outboundHost;
         this.tally = tally;
@@ -92,7 +92,10 @@ final class MeterStreams {
         }
     }
 
-    /** Writes in another thread, since a write that finds the window full cannot be ended otherwise than by closing. */
+    /**
+     * Writes on another thread, because a write that is blocked by a full TCP window can be ended only by closing the
+     * socket.
+     */
     String send(int count, int bytes, int perSecond, int mostMillis) throws IOException, InterruptedException {
         Socket socket = opened;
         AtomicInteger sent = new AtomicInteger();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class MeterTest {
     @Test
     void a_meter_counts_duplicate_reordered_and_corrupt_messages() throws InterruptedException {
-        MeterTally tally = new MeterTally();
+        MeterCounters tally = new MeterCounters();
         byte[] broken = new MeterFrame(3, 0).encoded(40);
         broken[30] ^= 1;
 

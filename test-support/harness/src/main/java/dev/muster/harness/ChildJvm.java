@@ -75,7 +75,7 @@ public final class ChildJvm {
             jvm.onExit(jvm.pauser::clearPausedState);
             return jvm;
         } catch (IOException startFailure) {
-            output.close();
+            output.onEndOfOutput();
             throw startFailure;
         }
     }

@@ -75,7 +75,7 @@ public final class JvmOutputReader {
         } catch (IOException closed) {
             // The process has exited and its pipe is closed.
         } finally {
-            close();
+            onEndOfOutput();
         }
     }
 
@@ -100,7 +100,7 @@ public final class JvmOutputReader {
         log = OutputStream.nullOutputStream();
     }
 
-    void close() {
+    void onEndOfOutput() {
         onEnd.run();
         closeLog();
         ended.countDown();

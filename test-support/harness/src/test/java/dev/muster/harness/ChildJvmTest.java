@@ -26,7 +26,7 @@ class ChildJvmTest {
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     private final List<ChildJvm> started = new ArrayList<>();
 
-    /** Says again what it is told. */
+    /** A child process that echoes its input lines. */
     static final class Echo {
         public static void main(String[] arguments) {
             ChildJvm.readParentLines(System.out::println);

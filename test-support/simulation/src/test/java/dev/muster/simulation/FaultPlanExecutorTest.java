@@ -197,7 +197,7 @@ class FaultPlanExecutorTest {
         }
     }
 
-    /** Five nodes that note what they get, started again when a plan says so. */
+    /** Five nodes that record the messages they receive and restart when the fault plan requires it. */
     private static final class Stage implements FaultPlanExecutor.NodeLifecycleHooks {
         final VirtualNetwork<String> network = new VirtualNetwork<>(1, String::length);
         final List<String> arrived = new ArrayList<>();

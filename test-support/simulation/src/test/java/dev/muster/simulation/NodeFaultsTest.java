@@ -299,7 +299,10 @@ class NodeFaultsTest {
         assertThat(log).as("95 ms is within a slice").containsExactly("95 b got waiting");
     }
 
-    /** What a slow b does with a message, a timer and a message, when it starts 90 ms from now. */
+    /**
+     * Returns the order in which slow node b handles a message, a timer and a second message when its next slice starts
+     * in 90 ms.
+     */
     private List<String> drained(DrainOrder order) {
         log.clear();
         long start = network.nowNanos();

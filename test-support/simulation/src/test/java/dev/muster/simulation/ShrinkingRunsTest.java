@@ -34,7 +34,10 @@ class ShrinkingRunsTest {
         }
     }
 
-    /** Five nodes send a beat to each other every 100 ms; whether one hears nothing from another for 2 s. */
+    /**
+     * Runs five nodes that exchange heartbeats every 100 ms, and returns whether any node receives none from a peer for
+     * 2 s.
+     */
     private static boolean losesABeat(FaultPlan plan) {
         Beats beats = new Beats();
         FaultPlanExecutor.schedulePlan(plan, beats.network, beats::start);

@@ -280,7 +280,7 @@ class VirtualNetworkTest {
         NetworkCut cut(VirtualNetwork<String> network);
     }
 
-    /** Who still reaches whom of a, b, c and d. */
+    /** Returns the directed links among a, b, c and d that still deliver messages during the cut. */
     private static List<String> reach(Shape shape) {
         TreeSet<String> arrived = new TreeSet<>();
         VirtualNetwork<String> network = new VirtualNetwork<>(2);
@@ -308,7 +308,7 @@ class VirtualNetworkTest {
         return network;
     }
 
-    /** When the messages of a to b arrive, while others talk too. */
+    /** Returns the arrival times of a's messages at b while {@code others} more nodes also send to b. */
     private static List<Long> arrivals(int others) {
         VirtualNetwork<String> network = new VirtualNetwork<>(9);
         List<Long> seen = new ArrayList<>();
@@ -347,7 +347,7 @@ class VirtualNetworkTest {
         return network;
     }
 
-    /** Numbered messages from a to b. */
+    /** Sends numbered messages from a to b and records their arrivals. */
     private static final class Arrivals {
         final VirtualNetwork<byte[]> network;
         final List<Integer> messages = new ArrayList<>();

@@ -199,7 +199,7 @@ public final class Ctl {
      */
     CtlExitCode printResult(JsonNode response, Runnable printText) {
         if (isJson) {
-            terminal.printJson(response);
+            terminal.printJsonLine(response);
         } else {
             printText.run();
         }

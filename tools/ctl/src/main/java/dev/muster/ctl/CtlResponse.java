@@ -18,8 +18,9 @@ record CtlResponse(int status, JsonNode document, String contentType, String loc
     }
 
     /**
-     * Returns the exit code for a failed request. It does not depend on whether the node or an intermediary rejected
-     * it, so scripts see the same codes behind any proxy.
+     * Returns the exit code for a failed request. Status 401 or 403 means that access was denied, whether the node or a
+     * proxy sent it. A 5xx status, an unknown route or a response without a problem detail means that the node is
+     * unavailable.
      */
     CtlExitCode exitCode() {
         if (isAccessDenied()) {
@@ -36,7 +37,7 @@ record CtlResponse(int status, JsonNode document, String contentType, String loc
             return detail() + (status == 401 && !sentToken ? "; pass the token with --token-file" : "");
         }
         String summary =
-                baseUrl + " returned HTTP " + status + ", but not from a Muster endpoint" + formatDiagnostics() + "; ";
+                baseUrl + " returned HTTP " + status + ", but not from a Muster endpoint" + describeResponder() + "; ";
         String tokenAdvice = sentToken
                 ? "Check that the token belongs to this node, and that requests that carry it are "
                         + "allowed without a login or a CSRF token"
@@ -86,7 +87,7 @@ record CtlResponse(int status, JsonNode document, String contentType, String loc
      * Returns details that help to identify the sender of the response. The query of a redirect is omitted, because it
      * may contain a session id.
      */
-    private String formatDiagnostics() {
+    private String describeResponder() {
         return formatDiagnostic("server", server)
                 + formatDiagnostic("redirect to", isRedirect() ? location.replaceFirst("[?;#].*", "") : "")
                 + formatDiagnostic("detail", isUnknownRoute() ? "" : detail());

@@ -67,7 +67,7 @@ final class EventsCommand extends Subcommand {
 
     private static void printEvent(Ctl ctl, JsonNode event) {
         if (ctl.isJson()) {
-            ctl.terminal().printJson(event);
+            ctl.terminal().printJsonLine(event);
             return;
         }
         String description = event.hasNonNull("event")

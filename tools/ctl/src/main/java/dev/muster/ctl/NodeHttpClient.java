@@ -63,7 +63,7 @@ final class NodeHttpClient {
                 return fullUrl.replaceFirst("/+$", "");
             }
         } catch (URISyntaxException malformed) {
-            // Reported below.
+            // A malformed URL gets the same usage error as an unsupported one, below.
         }
         // Do not echo the URL, because it may contain a password.
         throw new CtlException(

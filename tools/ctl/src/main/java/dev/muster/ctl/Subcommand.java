@@ -4,7 +4,10 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** The base class of all subcommands of {@link Ctl}, including nested ones. */
+/**
+ * The base class of every subcommand that performs an action. Groups such as {@code journal} only contain subcommands
+ * and do not extend it.
+ */
 abstract class Subcommand implements Callable<Integer> {
     @Spec
     @SuppressWarnings("NullAway.Init") // Injected by picocli.

@@ -53,7 +53,7 @@ record Terminal(PrintWriter out, PrintWriter err, boolean isUnicode) {
     }
 
     /** Prints a JSON document on one line. */
-    void printJson(JsonNode document) {
+    void printJsonLine(JsonNode document) {
         printLine(document.toString());
     }
 

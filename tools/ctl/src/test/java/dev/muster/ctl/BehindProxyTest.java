@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The command against a server that plays a proxy or a security filter in front of a node. */
+/** Runs the command against a fake server that acts as a proxy or a security filter in front of a node. */
 class BehindProxyTest {
     private record Response(int status, String contentType, String body) {}
 
@@ -64,7 +64,7 @@ class BehindProxyTest {
     void reports_a_rejection_that_is_not_from_the_node(int status, String type, String body, int code, String advice) {
         always(new Response(status, type, body));
 
-        Run run = Run.at(url, "log", "debug", "--json");
+        CtlRun run = CtlRun.at(url, "log", "debug", "--json");
 
         assertThat(run.err())
                 .contains("something in front of Muster", advice)
@@ -80,7 +80,7 @@ class BehindProxyTest {
         always(new Response(
                 403, "application/problem+json", "{\"status\":403,\"title\":\"Forbidden\",\"detail\":\"other name\"}"));
 
-        Run run = Run.at(url, "members");
+        CtlRun run = CtlRun.at(url, "members");
 
         assertThat(run.err().strip()).isEqualTo("muster ctl: other name");
         assertThat(tokensSent).containsExactly(false);
@@ -92,7 +92,7 @@ class BehindProxyTest {
         withoutToken = new Response(status, "text/html", "");
         withToken = new Response(200, "application/json", "{\"rows\":[]}");
 
-        assertThat(Run.at(url, "members").code()).isZero();
+        assertThat(CtlRun.at(url, "members").code()).isZero();
         assertThat(tokensSent).containsExactly(false, true);
     }
 
@@ -100,7 +100,7 @@ class BehindProxyTest {
     void suggests_the_token_when_a_filter_rejects_a_request_without_one() {
         always(new Response(401, "text/plain", ""));
 
-        Run run = Run.in(Map.of(), "status", "--url", url);
+        CtlRun run = CtlRun.in(Map.of(), "status", "--url", url);
 
         assertThat(run.err()).contains("something in front of Muster", "--token-file");
         assertThat(run.code()).isEqualTo(4);
@@ -110,7 +110,7 @@ class BehindProxyTest {
     void truncates_and_escapes_text_from_an_intermediary() {
         always(new Response(403, "application/json", "{\"detail\":\"\\u001b[31m\\n" + "x".repeat(5000) + "\"}"));
 
-        assertThat(Run.at(url, "locks").err().strip()).matches("[ -~]{1,700}");
+        assertThat(CtlRun.at(url, "locks").err().strip()).matches("[ -~]{1,700}");
     }
 
     private void always(Response response) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The command against a server that says what a test wants. */
+/** Runs the command against a fake server whose response each test sets. */
 class CtlTest {
     private static final String HARMFUL = "a\u001b[31m\n\r\t\u009b\u202e\u2028\udb40\udc41ä";
     private static final String TOKEN = "Bearer 0123456789abcdef0123456789abcdef";
@@ -63,7 +63,7 @@ class CtlTest {
 
     @Test
     void keeps_the_url_path_and_encodes_an_id_as_one_query_value() {
-        Run.at(url + "/actuator/pages/", "where", "--", "Cart", "-@a/../b &c=d+ä#");
+        CtlRun.at(url + "/actuator/pages/", "where", "--", "Cart", "-@a/../b &c=d+ä#");
 
         assertThat(requests)
                 .containsExactly(
@@ -72,17 +72,17 @@ class CtlTest {
 
     @Test
     void an_id_that_begins_with_an_at_sign_is_not_read_as_an_argument_file() {
-        Run.at(url, "where", "Cart", "@pom.xml");
+        CtlRun.at(url, "where", "Cart", "@pom.xml");
 
         assertThat(requests).containsExactly("/muster/where?type=Cart&id=%40pom.xml " + TOKEN);
     }
 
     @Test
     void the_token_is_sent_only_when_needed_and_never_to_a_redirect_target() {
-        Run.at(url, "members");
+        CtlRun.at(url, "members");
         status = 302;
 
-        assertThat(Run.at(url, "locks").code()).isEqualTo(3);
+        assertThat(CtlRun.at(url, "locks").code()).isEqualTo(3);
         assertThat(requests).containsExactly("/muster/members null", "/muster/locks " + TOKEN);
     }
 
@@ -91,7 +91,7 @@ class CtlTest {
         Path token = Files.writeString(folder.resolve("token"), "\uFEFFsaved-by-an-editor\r\n");
         String port = Integer.toString(server.getAddress().getPort());
 
-        Run run = Run.in(
+        CtlRun run = CtlRun.in(
                 Map.of(
                         "MUSTER_WEB_PORT",
                         port,
@@ -101,7 +101,7 @@ class CtlTest {
                         token.toString()),
                 "locks");
 
-        assertThat(run).isEqualTo(new Run(0, "no locks are held or awaited" + System.lineSeparator(), ""));
+        assertThat(run).isEqualTo(new CtlRun(0, "no locks are held or awaited" + System.lineSeparator(), ""));
         assertThat(requests).containsExactly("/muster/locks Bearer saved-by-an-editor");
     }
 
@@ -112,7 +112,7 @@ class CtlTest {
                 {"id":%1$s,"shard":1,"next":"","rows":[{"id":%1$s}],"events":[{"id":%1$s,"event":"E","value":%1$s}],
                  "missing":[{"member":"a:1","reason":%1$s}]}""".formatted(new ObjectMapper().writeValueAsString(HARMFUL));
 
-        Run run = Run.at(url, command.split(" ", -1));
+        CtlRun run = CtlRun.at(url, command.split(" ", -1));
 
         assertThat(run.out()).containsIgnoringCase("a\\u001b[31m\\n").contains("\\u009b\\u202e\\u2028\\udb40\\udc41ä");
         assertThat((run.out() + run.err()).lines()).allMatch(line -> line.matches("[ -~ä]*"));
@@ -126,7 +126,7 @@ class CtlTest {
         Ctl.run(Map.of(), new Terminal(new PrintWriter(out), new PrintWriter(out), false), "hot", "--json", "-u", url);
 
         assertThat(out.toString().strip()).matches("[ -~]*");
-        assertThat(new Run(0, out.toString(), "").column("id")).containsExactly(HARMFUL);
+        assertThat(new CtlRun(0, out.toString(), "").column("id")).containsExactly(HARMFUL);
     }
 
     @ParameterizedTest
@@ -145,7 +145,7 @@ class CtlTest {
         status = answered;
         body = document;
 
-        Run run = Run.at(url, "locks");
+        CtlRun run = CtlRun.at(url, "locks");
 
         assertThat(run.err()).contains(sentence).hasLineCount(1);
         assertThat(run.code()).isEqualTo(code);
@@ -155,14 +155,14 @@ class CtlTest {
     void a_member_that_cannot_be_queried_makes_the_status_incomplete_rather_than_unhealthy() {
         body = "{\"healthy\":true,\"rows\":[],\"missing\":[{\"member\":\"a:1\",\"reason\":\"is older\"}]}";
 
-        assertThat(Run.at(url, "status").code()).isEqualTo(5);
+        assertThat(CtlRun.at(url, "status").code()).isEqualTo(5);
     }
 
     @Test
     void an_endless_response_times_out() {
         isEndless = true;
 
-        Run run = Run.at(url, "members", "--timeout", "1s");
+        CtlRun run = CtlRun.at(url, "members", "--timeout", "1s");
 
         assertThat(run.err()).contains("did not respond within 1 s");
         assertThat(run.code()).isEqualTo(3);
@@ -172,7 +172,7 @@ class CtlTest {
     void a_member_that_has_not_left_is_not_reported_as_drained() {
         body = "{\"member\":\"a:1\",\"uid\":\"7\",\"rows\":[{\"uid\":\"7\"}]}";
 
-        Run run = Run.at(url, "drain", "a:1", "--wait", "1s");
+        CtlRun run = CtlRun.at(url, "drain", "a:1", "--wait", "1s");
 
         assertThat(run.out()).contains("a:1 is leaving");
         assertThat(run.code()).isEqualTo(1);
@@ -192,7 +192,7 @@ class CtlTest {
             locks --token-file pom.xml        | must contain a single word
             """)
     void invalid_arguments_send_no_request(String command, String sentence) {
-        Run run = Run.at(url, command.split(" ", -1));
+        CtlRun run = CtlRun.at(url, command.split(" ", -1));
 
         assertThat(run.err()).contains(sentence);
         assertThat(run.code()).isEqualTo(2);
@@ -201,6 +201,6 @@ class CtlTest {
 
     @Test
     void fails_if_no_url_is_configured() {
-        assertThat(Run.in(Map.of(), "status").err()).contains("no node specified");
+        assertThat(CtlRun.in(Map.of(), "status").err()).contains("no node specified");
     }
 }

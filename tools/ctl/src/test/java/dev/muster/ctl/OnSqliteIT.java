@@ -17,7 +17,7 @@ class OnSqliteIT extends StoredEntitiesContract {
 
     @Test
     void a_node_starts_from_a_backup_taken_by_a_running_node(@TempDir Path restored) throws IOException {
-        Run backup = run("journal", "backup", "--json");
+        CtlRun backup = run("journal", "backup", "--json");
         Files.copy(Path.of(backup.json().path("file").asText()), restored.resolve("journal.db"));
 
         try (Node node =

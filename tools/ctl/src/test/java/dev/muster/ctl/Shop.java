@@ -25,10 +25,10 @@ final class Shop implements NodeSetup {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Path TOKEN = Path.of("target", "token").toAbsolutePath();
 
-    /** How often a cart has come into the memory of this process. */
+    /** The number of cart activations in this process. */
     static final AtomicInteger ACTIVATIONS = new AtomicInteger();
 
-    /** Items whose events cannot be applied any more, as by a release with a fault. */
+    /** Items whose events make {@code apply} throw, to simulate a faulty release. */
     static final Set<String> SPOILED = ConcurrentHashMap.newKeySet();
 
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);
@@ -94,10 +94,11 @@ final class Shop implements NodeSetup {
 
     @Override
     public void prepare(String name, Node.Builder node) {
-        serve(node).web(name.equals("n2") ? -1 : 0); // a member answers for itself without pages
+        // Node n2 has no web server: a member must answer queries without one.
+        serve(node).web(name.equals("n2") ? -1 : 0);
     }
 
-    /** Runs a node as a process of its own would, with the data in the folder that is named. */
+    /** Runs a standalone node whose data directory is the first argument. */
     public static void main(String[] arguments) {
         Node node =
                 serve(Node.named("shop").port(0).data(Path.of(arguments[0]))).startOrExit();

@@ -24,13 +24,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code entity} and {@code events} show, whatever the store. */
+/** Tests the output of the {@code entity} and {@code events} commands, which must be the same on every store. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class StoredEntitiesContract {
     private Path data;
     private Node node;
 
-    /** Has a node use the store. */
+    /** Configures a node to use the store under test. */
     abstract Node.Builder stored(Node.Builder node) throws Exception;
 
     @BeforeAll
@@ -97,7 +97,7 @@ abstract class StoredEntitiesContract {
                 .forEach(item -> node.entity(Cart.class, "broken").await(new Cart.Add(item)));
         Shop.SPOILED.add("fish");
         try {
-            Run run = run("entity", "Cart", "broken");
+            CtlRun run = run("entity", "Cart", "broken");
 
             assertThat(run.err()).contains("event 2 cannot be applied", "fish is spoiled");
             assertThat(run.code()).isEqualTo(1);
@@ -127,7 +127,7 @@ abstract class StoredEntitiesContract {
 
         for (String type : List.of("Cart", "Price")) {
             for (String id : List.of("erased", "never")) {
-                Run run = run("entity", type, id);
+                CtlRun run = run("entity", type, id);
                 assertThat(run.err()).contains("nothing is stored for " + type + " [" + id + "]");
                 assertThat(run.code()).isEqualTo(1);
             }
@@ -166,24 +166,24 @@ abstract class StoredEntitiesContract {
                     .forEach(CompletableFuture::join);
         }
 
-        Run run = run("events", "Cart", "--since", "1h", "--json");
+        CtlRun run = run("events", "Cart", "--since", "1h", "--json");
 
         assertThat(run.out()
                         .lines()
-                        .map(line -> new Run(0, line, "").json().path("id").asText()))
+                        .map(line -> new CtlRun(0, line, "").json().path("id").asText()))
                 .as(run.err())
                 .containsAll(ids)
                 .contains("asleep");
         await().atMost(Shop.PATIENCE)
                 .untilAsserted(
-                        () -> assertThat(run("events", "Cart", "--since", "1s")).isEqualTo(new Run(0, "", "")));
+                        () -> assertThat(run("events", "Cart", "--since", "1s")).isEqualTo(new CtlRun(0, "", "")));
     }
 
     @Test
     void the_jar_follows_events_as_they_are_stored() throws IOException {
         Path out = data.resolve("followed");
         node.entity(Cart.class, "followed").await(new Cart.Add("before"));
-        Process follower = Run.jar(node.webAddress(), "events", "Cart", "--follow", "--timeout", "2m")
+        Process follower = CtlRun.jar(node.webAddress(), "events", "Cart", "--follow", "--timeout", "2m")
                 .redirectErrorStream(true)
                 .redirectOutput(out.toFile())
                 .start();
@@ -202,15 +202,16 @@ abstract class StoredEntitiesContract {
                 .untilAsserted(() -> assertThat(Files.readString(file)).contains(text));
     }
 
-    /** A busy machine may take longer than a node waits for its store. */
-    final Run run(String... arguments) {
+    /** Runs a command, retrying on exit code 3, because on a busy machine the node's store query may time out. */
+    final CtlRun run(String... arguments) {
         return await().atMost(Shop.PATIENCE)
                 .pollDelay(Duration.ZERO)
-                .until(() -> Run.at(node.webAddress(), arguments), run -> run.code() != 3);
+                .until(() -> CtlRun.at(node.webAddress(), arguments), run -> run.code() != 3);
     }
 
     private JsonNode entity(String... arguments) {
-        Run run = run(Stream.concat(Stream.of("entity"), Stream.of(arguments)).toArray(String[]::new));
+        CtlRun run =
+                run(Stream.concat(Stream.of("entity"), Stream.of(arguments)).toArray(String[]::new));
         assertThat(run.code()).as(run.err()).isZero();
         return run.json();
     }

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /**
- * Every command against three processes, asked through n1: while all are well, while n3 stands still, and when it has been killed. The member n2 has no pages.
- * A command that did not end by itself would fail the test with its patience.
+ * Runs every command through n1 against three processes: while all are healthy, while n3 is paused, and after n3 is
+ * killed. Member n2 has no web server. A command that hangs fails the test by timeout.
  */
 class ThreeNodesIT {
     private String url;
@@ -43,7 +43,7 @@ class ThreeNodesIT {
 
     private String onThird;
 
-    /** On the second node, which the first has never had to find out. */
+    /** The id of a price on the second node, whose location the first node has never looked up. */
     private String price;
 
     @BeforeAll
@@ -70,7 +70,7 @@ class ThreeNodesIT {
 
         third.pause();
         whileOneStandsStill();
-        Run direct = Run.at(thirdsPages, "status", "--timeout", "1s");
+        CtlRun direct = CtlRun.at(thirdsPages, "status", "--timeout", "1s");
         assertThat(direct.err()).contains("did not respond within 1 s");
         assertThat(direct.code()).isEqualTo(3);
 
@@ -85,7 +85,7 @@ class ThreeNodesIT {
         expect("drain " + first.address(), 1, "no other member is up");
     }
 
-    /** At the same time, as most of them wait for the silent member. */
+    /** Runs the commands concurrently, because most of them wait for the paused member. */
     private void whileOneStandsStill() {
         String silent = "muster ctl: " + third.address() + " did not answer within 3 s";
         String unreachable = third.address() + " is unreachable";
@@ -142,7 +142,7 @@ class ThreeNodesIT {
     @Tag("slow")
     void a_drained_process_exits_with_code_0_even_if_other_threads_are_running(@TempDir Path data) throws Exception {
         Path log = data.resolve("log");
-        Process node = Run.java("-cp", System.getProperty("java.class.path"), Shop.class.getName(), data.toString())
+        Process node = CtlRun.java("-cp", System.getProperty("java.class.path"), Shop.class.getName(), data.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
@@ -205,7 +205,7 @@ class ThreeNodesIT {
         first.run(node -> new Thread(() -> node.locks().acquire("of-n3", Duration.ofHours(1))).start());
     }
 
-    /** Has the shard of an id placed. */
+    /** Sends a request to an entity so that its shard is allocated. */
     private interface Use extends Serializable {
         void of(Node node, String id);
     }
@@ -221,7 +221,7 @@ class ThreeNodesIT {
         throw new AssertionError(owner + " hosts no " + type.getSimpleName());
     }
 
-    private static Consumer<Run> hasRowsOf(ClusterNode... members) {
+    private static Consumer<CtlRun> hasRowsOf(ClusterNode... members) {
         return run -> assertThat(run.column("member"))
                 .contains(Stream.of(members).map(ClusterNode::address).toArray(String[]::new));
     }
@@ -234,10 +234,13 @@ class ThreeNodesIT {
         expect(command, code, run -> assertThat(run.out() + run.err()).contains(texts));
     }
 
-    /** Asks again while the cluster has not noticed yet, or the machine is too busy for a member to answer in time. */
-    private void expect(String command, int code, Consumer<Run> check) {
+    /**
+     * Retries the command, because the cluster may not have detected a change yet, or a member on a busy machine may
+     * not respond in time.
+     */
+    private void expect(String command, int code, Consumer<CtlRun> check) {
         await(command).atMost(Shop.PATIENCE).pollDelay(Duration.ZERO).untilAsserted(() -> {
-            Run run = Run.at(url, command.split(" ", -1));
+            CtlRun run = CtlRun.at(url, command.split(" ", -1));
             assertThat(run.code()).as(run.toString()).isEqualTo(code);
             check.accept(run);
         });

@@ -51,8 +51,8 @@ public final class NodeProperties {
                 .forEach((key, value) -> registerSetting(key, PropertyType.of(value))));
         DriverOptions.listAll(defaults).forEach((key, valueType) -> registerSetting(key, PropertyType.of(valueType)));
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
-            // Unknown variables are not collected here. The node rejects them itself, and can recognize unrelated
-            // variables that merely share its prefix.
+            // Unknown environment variables are not passed on as settings. The node checks the environment itself,
+            // rejecting misspelled settings and ignoring unrelated variables that share the prefix.
             if (source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource) {
                 sources.add(source.filter(name -> !isKubernetesServiceAddress(source.getConfigurationProperty(name))));
             } else {

@@ -40,7 +40,7 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.server.ResponseStatusException;
 
-/** One application with a real node, on each web stack. */
+/** Runs the same application, with a real node, on each web stack. */
 @Tag("slow")
 class ProblemResponsesTest {
     @Nested

@@ -18,7 +18,7 @@ import org.springframework.boot.configurationmetadata.ConfigurationMetadataRepos
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.util.unit.DataSize;
 
-/** Reads the file of the build as editors do. */
+/** Reads the generated configuration metadata as an IDE does. */
 class CompletionMetadataTest {
     private static final Config REFERENCE = ConfigFactory.parseResources("reference.conf")
             .resolve(ConfigResolveOptions.noSystem().setAllowUnresolved(true))

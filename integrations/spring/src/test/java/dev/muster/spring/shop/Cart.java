@@ -5,7 +5,7 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.spring.EntityComponent;
 
-/** Adds up prices, and counts what all carts have sold. */
+/** Sums the prices of its items, and counts the sales of all carts in replicated counters. */
 @EntityComponent
 public final class Cart extends EventSourcedEntity<Cart, Long, Cart.Added> {
     public sealed interface Command<R> extends Request<Cart, R> permits Add {}

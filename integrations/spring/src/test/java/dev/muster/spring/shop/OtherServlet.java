@@ -8,7 +8,7 @@ import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** A servlet of the application at a path that would otherwise belong to the node's pages. */
+/** An application servlet at a path that would otherwise belong to the node's endpoints. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnProperty("shop.secured")
 class OtherServlet {

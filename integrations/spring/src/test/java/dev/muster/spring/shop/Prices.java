@@ -3,12 +3,12 @@ package dev.muster.spring.shop;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.springframework.stereotype.Component;
 
-/** A cent a letter. */
+/** Prices an item at one cent per letter. */
 @Component
 public class Prices {
     private final MeterRegistry meters;
 
-    /** So the registry is made before the node, whose meters it gets all the same. */
+    /** This dependency forces the registry to be created before the node. It must still receive the node's meters. */
     Prices(MeterRegistry meters) {
         this.meters = meters;
     }

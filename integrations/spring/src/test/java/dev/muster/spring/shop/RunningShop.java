@@ -15,7 +15,7 @@ import java.util.concurrent.Callable;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** The shop with its web servers, and a client for them. */
+/** The running shop application with its web servers, and an HTTP client for them. */
 record RunningShop(ConfigurableApplicationContext context) implements AutoCloseable {
     static final HttpClient CLIENT =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();

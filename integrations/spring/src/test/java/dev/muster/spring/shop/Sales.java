@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.springframework.stereotype.Component;
 
-/** A component that adds to the node: a consumer, locks, and an event stream among the pages. */
+/** A component that adds a consumer, locks and an event stream endpoint to the node. */
 @Component
 class Sales implements NodeCustomizer {
     final List<String> carts = new CopyOnWriteArrayList<>();

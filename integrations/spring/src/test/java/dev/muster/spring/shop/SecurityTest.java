@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The shop behind the filter chains of {@link ShopSecurity}. */
+/** Tests the shop behind the filter chains of {@link ShopSecurity}. */
 @Tag("slow")
 class SecurityTest {
     private static final String TOKEN = "a-token-for-the-tests-of-the-shop";

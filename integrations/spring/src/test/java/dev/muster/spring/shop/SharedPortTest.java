@@ -84,7 +84,10 @@ class SharedPortTest {
                 "spring.lifecycle.timeout-per-shutdown-phase=1h");
     }
 
-    /** An open stream ends, a request that has begun still gets its entity's answer, and then the node stops. */
+    /**
+     * Asserts the shutdown order: an open stream ends, an in-flight request still gets its entity's reply, and then the
+     * node stops.
+     */
     private static void endsInOrder(RunningShop shop, Runnable beginOfEnd) throws IOException {
         Node node = shop.node();
         Till till = shop.context().getBean(Till.class);

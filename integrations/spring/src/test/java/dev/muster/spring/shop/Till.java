@@ -6,7 +6,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The pages of the shop. */
+/** The shop's HTTP endpoints. */
 @RestController
 class Till {
     final CompletableFuture<Void> slowHasBegun = new CompletableFuture<>();

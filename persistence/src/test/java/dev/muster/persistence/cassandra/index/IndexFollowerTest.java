@@ -125,11 +125,11 @@ class IndexFollowerTest {
 
     private static void runUntil(SimulatedIndex index, Duration end) {
         while (index.step(end)) {
-            // Each step runs one planned action.
+            // Each step runs one scheduled action.
         }
     }
 
-    /** Nodes that take an entity from each other, and readers of its type. */
+    /** One simulation in which nodes take over an entity from each other while readers follow its type. */
     private static final class Run {
         private final SimulatedIndex index;
         private final RandomGenerator random;
@@ -153,7 +153,7 @@ class IndexFollowerTest {
 
         void toItsEnd() {
             while (index.step(END)) {
-                // Everything is done by what was planned.
+                // Each step runs one scheduled action.
             }
         }
 
@@ -169,7 +169,7 @@ class IndexFollowerTest {
         }
     }
 
-    /** What is stored of an entity, fenced. */
+    /** The stored state of an entity, with the epoch that fences its writes. */
     private static final class Entity {
         private final List<Long> storedMillis = new ArrayList<>();
         private final Map<Long, Duration> acknowledgedAt = new HashMap<>();

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class IndexWriterTest {
-    /** An index that takes no entries. */
+    /** An index whose {@code add} always fails. */
     private static final class BrokenIndex implements EventIndex {
         @Override
         public CompletableFuture<Boolean> add(IndexEntry entry) {

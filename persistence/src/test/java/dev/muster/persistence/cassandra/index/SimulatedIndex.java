@@ -10,9 +10,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/** The event index of one type in virtual time, in one thread and by a seed: each request takes a while on its way and back. */
+/**
+ * A single-threaded, seeded model of one entity type's event index in virtual time. Requests and responses have random
+ * delays.
+ */
 final class SimulatedIndex implements EventIndex {
-    /** When the tables were made: before any clock began. */
+    /** The second at which the tables were created. It precedes every node's clock, even with skew. */
     static final long FIRST_SECOND = 1_800_000_000L;
 
     private static final long BEGIN_MILLIS = (FIRST_SECOND + Duration.ofHours(3).toSeconds()) * 1000;
@@ -29,13 +32,17 @@ final class SimulatedIndex implements EventIndex {
 
     private record Planned(long atNanos, long number, Runnable something) {}
 
-    /** @param slowest how long a request takes at most, and its answer again */
+    /**
+     * Creates an empty index.
+     *
+     * @param slowest the maximum one-way delay of a request or response
+     */
     SimulatedIndex(RandomGenerator random, Duration slowest) {
         this.random = random;
         this.slowest = slowest;
     }
 
-    /** Does what comes next, if that is before the end. */
+    /** Runs the next scheduled action, unless it is due after {@code end}. Returns whether one ran. */
     boolean step(Duration end) {
         Planned next = planned.peek();
         if (next == null || next.atNanos() > end.toNanos()) {
@@ -51,12 +58,12 @@ final class SimulatedIndex implements EventIndex {
         return Duration.ofNanos(nowNanos);
     }
 
-    /** Lets something happen after a while. */
+    /** Schedules an action after a random delay of at most {@code most}. */
     void later(Duration most, Runnable something) {
         at(nowNanos + random.nextLong(most.toNanos() + 1), something);
     }
 
-    /** Does something there, and gives its result back. */
+    /** Executes a request after a random delay, and delivers its result after another. */
     <T> CompletableFuture<T> request(Supplier<T> request) {
         requests++;
         CompletableFuture<T> answer = new CompletableFuture<>();
@@ -67,7 +74,7 @@ final class SimulatedIndex implements EventIndex {
         return answer;
     }
 
-    /** The clock of a node that is ahead of the right time, or behind it. */
+    /** Returns a node's clock with the given skew, which may be negative. */
     AsyncClock clock(Duration ahead) {
         return new AsyncClock() {
             @Override

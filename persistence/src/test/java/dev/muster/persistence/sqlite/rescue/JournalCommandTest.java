@@ -68,7 +68,7 @@ class JournalCommandTest {
         }
     }
 
-    /** SQLite's own backup would begin anew with each commit. */
+    /** SQLite's online backup API would restart after every commit. */
     @Test
     void a_backup_completes_under_continuous_writes() throws SQLException {
         AtomicBoolean isOver = new AtomicBoolean();
@@ -183,7 +183,7 @@ class JournalCommandTest {
         assertRefused("there is no file [-old.db]", "check", "-old.db");
     }
 
-    /** Leaves no file behind. */
+    /** Asserts that the command is rejected and leaves no file behind. */
     private void assertRefused(String why, String... arguments) {
         List<Path> before = files();
 
@@ -204,7 +204,7 @@ class JournalCommandTest {
         return JournalCommand.run(List.of(arguments), Map.of("MUSTER_DATA", folder.toString()));
     }
 
-    /** Commits until it is told to end, and says how often. */
+    /** Commits until {@code isOver} is set, and returns the number of commits. */
     private int write(AtomicBoolean isOver) {
         int commits = 0;
         try (Connection connection = SampleJournal.connect(journal);

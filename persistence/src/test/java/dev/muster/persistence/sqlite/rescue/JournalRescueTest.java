@@ -201,7 +201,7 @@ class JournalRescueTest {
         assertThat(rescue.saved().events()).isEqualTo(SampleJournal.EVENTS);
     }
 
-    /** Whatever stands on a page, the others are read, and no row is made up. */
+    /** However a page is corrupted, the other pages are still read and no spurious row appears. */
     @Test
     @Tag("slow")
     void random_corruption_of_any_page_produces_no_spurious_rows() throws IOException, SQLException {
@@ -329,7 +329,10 @@ class JournalRescueTest {
         }
     }
 
-    /** Changes the journal, and copies it with its log, into which the changes went, as it is while nodes run. */
+    /**
+     * Applies the changes and copies the open journal with its WAL, which still holds them, as it would while nodes
+     * run.
+     */
     private void copyWhileOpen(String... changes) throws SQLException, IOException {
         try (Connection connection = SampleJournal.connect(whole);
                 Statement statement = connection.createStatement()) {
@@ -342,7 +345,7 @@ class JournalRescueTest {
         }
     }
 
-    /** How many rows of a table were not saved as they were, or made up. */
+    /** Returns the number of rows of a table that are missing, altered or spurious after the rescue. */
     private long missing(String table) throws SQLException {
         String name = table.split(" ", -1)[0];
         String columns = table.equals(name) ? "*" : table.substring(name.length() + 2, table.length() - 1);
@@ -356,7 +359,7 @@ class JournalRescueTest {
                 .get(0));
     }
 
-    /** The sum of all that is said like "events 5 to 7 of". */
+    /** Returns the total number of events in report lines such as "events 5 to 7 of". */
     private static long eventsNamed(RescueLosses losses) {
         return losses.toString()
                 .lines()

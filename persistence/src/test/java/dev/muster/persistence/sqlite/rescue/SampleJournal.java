@@ -14,7 +14,10 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A journal as nodes leave it: 20 entities with 100 events each, written in turn, 10 snapshots, 30 states. Some need several pages. */
+/**
+ * Creates a realistic journal: 20 entities with 100 interleaved events each, 10 snapshots and 30 states. Some rows span
+ * several pages.
+ */
 final class SampleJournal {
     static final int ENTITIES = 20;
     static final int EVENTS = 2000;
@@ -54,7 +57,7 @@ final class SampleJournal {
         return file;
     }
 
-    /** A database that is none of ours. */
+    /** Creates a SQLite database of another application. */
     static Path foreign(Path file) throws SQLException {
         try (Connection connection = connect(file);
                 Statement statement = connection.createStatement()) {
@@ -63,12 +66,12 @@ final class SampleJournal {
         return file;
     }
 
-    /** The persistence id of an entity, from 1 on. */
+    /** Returns the persistence id of an entity, numbered from 1. */
     static String id(int entity) {
         return "Cart|'Zoë' [" + entity + "]";
     }
 
-    /** The pages with the rows of a table or index, but not those for what does not fit onto them. */
+    /** Returns the leaf pages of a table or index, without overflow pages. */
     static List<Integer> pagesOf(Path file, String name) throws SQLException {
         List<Integer> pages = new ArrayList<>();
         for (String page : texts(
@@ -78,7 +81,7 @@ final class SampleJournal {
         return pages;
     }
 
-    /** Writes zeros over a page of 4096 bytes. */
+    /** Overwrites a 4096-byte page with zeros. */
     static void wipe(Path file, int page) throws IOException {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             bytes.seek((page - 1) * 4096L);
@@ -86,12 +89,12 @@ final class SampleJournal {
         }
     }
 
-    /** The first column of a query. */
+    /** Returns the first column of a query's result. */
     static List<String> texts(Path file, String query) throws SQLException {
         return texts(file, "SELECT 1", query);
     }
 
-    /** As the other, after a statement that prepares the query. */
+    /** Executes {@code preparation}, then returns the first column of the query's result. */
     static List<String> texts(Path file, String preparation, String query) throws SQLException {
         List<String> texts = new ArrayList<>();
         try (Connection connection = connect(file);

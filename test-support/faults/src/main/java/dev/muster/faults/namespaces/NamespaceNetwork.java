@@ -154,7 +154,7 @@ public final class NamespaceNetwork implements FaultyNetwork {
 
     @Override
     public String describe() {
-        return loop.withSwitch(LinkReport::format) + ", rejected by the kernel " + loop.rejectedPackets() + "\n";
+        return loop.withSwitch(LinkReport::format) + ", rejected by the kernel " + loop.failedDeviceWriteCount() + "\n";
     }
 
     /**

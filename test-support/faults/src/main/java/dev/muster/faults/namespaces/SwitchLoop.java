@@ -38,7 +38,7 @@ final class SwitchLoop implements AutoCloseable {
     private final Thread thread = new Thread(this::run, "muster-packet-switch");
     private boolean hasNewPorts;
     private boolean isClosing;
-    private long rejectedPackets;
+    private long failedDeviceWriteCount;
     private @Nullable Throwable failure;
 
     SwitchLoop(PacketSwitch packetSwitch) {
@@ -92,8 +92,8 @@ final class SwitchLoop implements AutoCloseable {
     }
 
     /** Returns the number of packets that could not be written to a device. */
-    long rejectedPackets() {
-        return withLock(() -> rejectedPackets);
+    long failedDeviceWriteCount() {
+        return withLock(() -> failedDeviceWriteCount);
     }
 
     private void run() {
@@ -142,7 +142,7 @@ final class SwitchLoop implements AutoCloseable {
         for (PacketDelivery delivery : deliveries) {
             Port port = ports.get(delivery.to());
             if (port == null || !port.device().write(delivery.packet())) {
-                rejectedPackets++;
+                failedDeviceWriteCount++;
             }
         }
         return deliveries.size();

@@ -51,7 +51,7 @@ final class ConnectionLeg {
         return isClosed;
     }
 
-    boolean isReadable() {
+    boolean isSelectedForRead() {
         return !isClosed && key.isValid() && key.isReadable();
     }
 

@@ -72,7 +72,7 @@ final class ProxiedConnection {
     }
 
     private void readFromLeg(ConnectionLeg leg, ByteBuffer scratch, long nowNanos) {
-        if (!leg.isReadable() || !leg.inbound().canAcceptBytes()) {
+        if (!leg.isSelectedForRead() || !leg.inbound().canAcceptBytes()) {
             return;
         }
         try {

@@ -27,7 +27,7 @@ class NamespaceCleanUpTest {
         assumeTrue(why.isEmpty(), () -> "no network of namespaces, because " + why.orElseThrow());
     }
 
-    /** As the kernel names it. */
+    /** Returns the kernel's identifier of the process's network namespace. */
     private static String namespaceOf(Path process) throws IOException {
         return Files.readSymbolicLink(process.resolve("ns/net")).toString();
     }
@@ -36,7 +36,7 @@ class NamespaceCleanUpTest {
         return Path.of("/proc", Long.toString(pid));
     }
 
-    /** Of all processes of this machine; what has just ended has none. */
+    /** Returns the network namespaces of all processes on this machine, skipping processes that have just exited. */
     private static List<String> namespaces() throws IOException {
         try (Stream<Path> processes = Files.list(Path.of("/proc"))) {
             return processes
@@ -86,7 +86,7 @@ class NamespaceCleanUpTest {
     }
 
     @Test
-    void nothing_is_left_ten_seconds_after_the_jvm_that_held_it_was_killed() throws Exception {
+    void nothing_is_left_after_the_owning_jvm_is_killed() throws Exception {
         assumeItIsPossible();
         Process jvm = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -2,15 +2,13 @@ package dev.muster.faults.namespaces;
 
 import java.util.List;
 
-/** Opens a network with two nodes, says the process ids of their namespaces in a line, and waits for the end of its input. */
+/**
+ * Opens a network with two nodes, prints the process IDs that hold their namespaces on one line, and waits until
+ * standard input ends.
+ */
 public final class NamespaceHolder {
     private NamespaceHolder() {}
 
-    /**
-     * Runs it.
-     *
-     * @param arguments none
-     */
     public static void main(String[] arguments) throws Exception {
         NamespaceNetwork network = NamespaceNetwork.open(1);
         System.out.println(pid(network.attach("n1").commandPrefix()) + " "

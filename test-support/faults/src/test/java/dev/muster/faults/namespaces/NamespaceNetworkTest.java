@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Each fault as a program in the node's place sees it. */
+/** Measures each fault from a process inside a node's network namespace. */
 @Timeout(600)
 class NamespaceNetworkTest {
     private static final LinkFaults NONE = LinkFaults.NONE;
@@ -31,7 +31,7 @@ class NamespaceNetworkTest {
     private static final Direction BACK = THERE.reversed();
     private static final int COUNT = 2000;
     private static final int MILLIS = 1_000_000;
-    /** After how long without a datagram none is expected any more. */
+    /** The silence after which no more datagrams are expected. */
     private static final int QUIET_MILLIS = 1_500;
 
     private static NamespaceNetwork network;
@@ -65,7 +65,7 @@ class NamespaceNetworkTest {
         }
     }
 
-    /** What connections of the test before still have to say must not be counted here. */
+    /** Resets connections and statistics, so that leftover traffic from the previous test is not counted. */
     @BeforeEach
     void startAfresh() {
         network.reset("n1", "n2");
@@ -87,13 +87,19 @@ class NamespaceNetworkTest {
         network.set(direction, LinkState.CLEAR.cut());
     }
 
-    /** So many datagrams from n1 to n2, 2000 a second: no more than a receiver that stalls for a moment can buffer. */
+    /**
+     * Sends {@code count} datagrams from n1 to n2 at 2,000 per second, a rate that a briefly stalled receiver can still
+     * buffer.
+     */
     private static MeterFigures datagramsThere(int count, int expected) {
         sender.ask("udp-send " + two.host() + " 25520 " + count + " 100 2000");
         return receiver.figures(expected, QUIET_MILLIS);
     }
 
-    /** A host that stalls at the first arrival or the last falsifies a rate: measures again, at most four times. */
+    /**
+     * Measures up to four times until the rate is in range, because a host stall at the first or last arrival distorts
+     * it.
+     */
     private static MeterFigures undisturbed(double least, double most, Supplier<MeterFigures> measurement) {
         MeterFigures figures = measurement.get();
         for (int more = 0; more < 3 && (figures.bytesPerSecond() < least || figures.bytesPerSecond() > most); more++) {

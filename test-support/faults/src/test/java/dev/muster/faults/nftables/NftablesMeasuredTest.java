@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Each fault as programs at the two ends see it. */
+/** Measures each nftables fault from processes at both ends of a link. */
 @Tag("slow")
 class NftablesMeasuredTest {
     private static final Direction THERE = new Direction("n1", "n2");
@@ -143,7 +143,7 @@ class NftablesMeasuredTest {
     void the_loss_rate_matches_the_configured_probability() throws Exception {
         network.set(THERE, with(LinkFaults.NONE.withLoss(0.3)));
 
-        // Four standard deviations of 2000 draws.
+        // The tolerance is four standard deviations for 2,000 samples.
         assertThat(datagrams().distinct() / (double) DATAGRAMS).isCloseTo(0.7, within(0.041));
         assertThat(network.describe()).containsPattern("lost_1_2 \\{\\s+packets [1-9]");
     }
@@ -190,7 +190,7 @@ class NftablesMeasuredTest {
         assertThat(n1.ask("tcp-open " + at2.host() + " " + port + " 2000")).isEqualTo("ok");
         n1.ask("tcp-send 300 200 1000 10000");
 
-        // On a busy machine one packet holds many frames, so that there are fewer packets to be changed.
+        // On a busy machine, one packet holds many frames, so there are fewer packets to corrupt.
         assertThat(n2.figures(300, 1_000).corrupt()).isBetween(2, 220);
     }
 
@@ -204,7 +204,7 @@ class NftablesMeasuredTest {
         int free = listenForDatagrams(n1);
         n2.ask("udp-send " + at1.host() + " " + free + " 1000 1000 1000");
 
-        // What flows while it is sent, and one second of it at once; packets are 28 bytes longer than datagrams.
+        // Allow the rate for the sending time plus a one-second burst. Headers add 28 bytes to each datagram.
         double most = 100_000 * (1 + sent.getOrDefault("micros", 0L) / 1e6);
         assertThat(narrow.distinct() * 1_028.0).isBetween(0.9 * most, most + 2_000);
         assertThat(n1.figures(1_000, QUIET_MILLIS).distinct()).isEqualTo(1_000);

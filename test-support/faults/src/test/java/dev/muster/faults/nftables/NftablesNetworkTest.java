@@ -132,7 +132,7 @@ class NftablesNetworkTest {
     }
 
     @Test
-    void the_table_of_a_killed_process_is_gone_within_10_s() throws Exception {
+    void the_table_of_a_killed_process_is_removed() throws Exception {
         Process process = forked();
         try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
             String table = output.readLine();
@@ -178,7 +178,7 @@ class NftablesNetworkTest {
                 .start();
     }
 
-    /** A program that is killed while a direction is cut. */
+    /** A child process that cuts one direction of a link and waits to be killed. */
     static final class Cutting {
         private Cutting() {}
 
@@ -189,7 +189,7 @@ class NftablesNetworkTest {
             network.set(new Direction("n1", "n2"), LinkState.CLEAR.cut());
             System.out.println(network.tableName());
             System.out.flush();
-            // Until it is killed, or its parent has gone.
+            // Block until this process is killed or its parent exits.
             while (System.in.read() >= 0) {}
         }
     }

@@ -1,11 +1,11 @@
 package dev.muster.faults.packet;
 
-import static dev.muster.faults.packet.Wires.ACK;
-import static dev.muster.faults.packet.Wires.A_TO_B;
-import static dev.muster.faults.packet.Wires.B_TO_A;
-import static dev.muster.faults.packet.Wires.FIN;
-import static dev.muster.faults.packet.Wires.SYN;
-import static dev.muster.faults.packet.Wires.tcp;
+import static dev.muster.faults.packet.PacketFixtures.ACK;
+import static dev.muster.faults.packet.PacketFixtures.A_TO_B;
+import static dev.muster.faults.packet.PacketFixtures.B_TO_A;
+import static dev.muster.faults.packet.PacketFixtures.FIN;
+import static dev.muster.faults.packet.PacketFixtures.SYN;
+import static dev.muster.faults.packet.PacketFixtures.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.LinkState;
@@ -16,7 +16,7 @@ class TcpFlowTest {
     private static final int RST = 4;
 
     private static PacketSwitch openedConnection() {
-        PacketSwitch packets = Wires.open(1);
+        PacketSwitch packets = PacketFixtures.open(1);
         packets.receive(0, "a", tcp('a', 'b', 100, 0, SYN, 0));
         packets.receive(0, "b", tcp('b', 'a', 500, 101, SYN | ACK, 0));
         packets.receive(0, "a", tcp('a', 'b', 101, 501, ACK, 0));
@@ -34,7 +34,7 @@ class TcpFlowTest {
     }
 
     private static long end(char node) {
-        return TcpSegment.endpoint(Wires.address(node), node);
+        return TcpSegment.endpoint(PacketFixtures.address(node), node);
     }
 
     @Test
@@ -65,7 +65,7 @@ class TcpFlowTest {
     @Test
     void a_reset_has_the_right_checksums() {
         for (PacketDelivery delivery : openedConnection().reset("b", "a")) {
-            byte[] bytes = Wires.bytes(delivery.packet());
+            byte[] bytes = PacketFixtures.bytes(delivery.packet());
 
             assertThat(InternetChecksum.compute(bytes, 0, 20)).isZero();
             assertThat(InternetChecksum.computeTcp(bytes, 20, bytes.length)).isZero();
@@ -131,7 +131,7 @@ class TcpFlowTest {
 
     @Test
     void sequence_numbers_may_overflow() {
-        PacketSwitch packets = Wires.open(1);
+        PacketSwitch packets = PacketFixtures.open(1);
         packets.receive(0, "a", tcp('a', 'b', -5, 1, ACK, 10));
         packets.receive(0, "b", tcp('b', 'a', 1, 5, ACK, 0));
 
@@ -143,10 +143,10 @@ class TcpFlowTest {
         TcpFlowTable flows = new TcpFlowTable();
         for (int port = 0; port <= TcpFlowTable.CAPACITY; port++) {
             flows.trackAndCheckReset(
-                    new TcpSegment(TcpSegment.endpoint(Wires.address('a'), port), end('b'), 1, 1, ACK, 0));
+                    new TcpSegment(TcpSegment.endpoint(PacketFixtures.address('a'), port), end('b'), 1, 1, ACK, 0));
         }
 
-        assertThat(flows.resetAllBetween(Wires.address('a'), Wires.address('b')))
+        assertThat(flows.resetAllBetween(PacketFixtures.address('a'), PacketFixtures.address('b')))
                 .hasSize(2 * TcpFlowTable.CAPACITY);
     }
 }

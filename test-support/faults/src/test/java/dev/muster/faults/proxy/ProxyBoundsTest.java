@@ -26,11 +26,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a proxy costs at most. */
+/** Checks the proxy's limits on buffered bytes, connections and file descriptors. */
 @Timeout(120)
 class ProxyBoundsTest {
     private static final Pattern HELD = Pattern.compile("n1>n2 holds (\\d+)");
-    /** More than the buffers of the system and the proxy hold together. */
+    /** Exceeds the combined capacity of the kernel's and the proxy's buffers. */
     private static final int TOO_MUCH = 64 << 20;
 
     private TwoNodes nodes;
@@ -123,7 +123,7 @@ class ProxyBoundsTest {
         return channel;
     }
 
-    /** Writes until the channel has taken nothing for a second. */
+    /** Writes until the channel has accepted no bytes for one second, and returns the number written. */
     private static long sendUntilBlocked(SocketChannel channel) throws IOException {
         channel.configureBlocking(false);
         try (Selector selector = Selector.open()) {

@@ -32,7 +32,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Measures each fault from inside, with sockets. Upper bounds of times are generous: the machine may be busy. */
+/**
+ * Measures each proxy fault through real sockets. The upper time bounds are generous because the machine may be busy.
+ */
 @Timeout(180)
 class ProxyNetworkTest {
     private TwoNodes nodes;

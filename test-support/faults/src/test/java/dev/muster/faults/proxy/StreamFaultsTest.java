@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class StreamFaultsTest {
     private static final long MILLI = 1_000_000;
-    /** Close to the end of the range, as {@link System#nanoTime} may be. */
+    /** Close to overflow, as a {@link System#nanoTime} value can be. */
     private static final long NOW = Long.parseLong("9223372036850000000");
 
     private final StreamFaults faults = new StreamFaults(7);

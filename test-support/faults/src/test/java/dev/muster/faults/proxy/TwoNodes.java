@@ -11,7 +11,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 
-/** Two nodes of a proxy network, of which n2 listens; every read ends within 20 s. */
+/** A proxy network with the nodes n1 and n2, of which n2 listens. Reads time out after 60 s. */
 final class TwoNodes implements AutoCloseable {
     static final Direction THERE = new Direction("n1", "n2");
     static final Direction BACK = THERE.reversed();
@@ -47,7 +47,7 @@ final class TwoNodes implements AutoCloseable {
         return new Connection(opened, accept());
     }
 
-    /** The end of n1 of a connection that n2 may not see yet. */
+    /** Connects from n1 and returns n1's socket without waiting for n2 to accept. */
     Socket open() throws IOException {
         return open(n1.host());
     }
@@ -68,7 +68,7 @@ final class TwoNodes implements AutoCloseable {
         return accepted;
     }
 
-    /** Whether n2 sees no connection for a while. */
+    /** Returns whether no connection reaches n2 within a short timeout. */
     boolean acceptsNothing() throws IOException {
         listener.setSoTimeout(SHORT_MILLIS);
         try (Socket unexpected = listener.accept()) {
@@ -84,7 +84,7 @@ final class TwoNodes implements AutoCloseable {
         listener.close();
     }
 
-    /** Whether nothing arrives at {@code socket} for a while. */
+    /** Returns whether nothing arrives at {@code socket} within a short timeout. */
     static boolean receivesNothing(Socket socket) throws IOException {
         socket.setSoTimeout(SHORT_MILLIS);
         try {
@@ -105,7 +105,7 @@ final class TwoNodes implements AutoCloseable {
         return received;
     }
 
-    /** How long a byte takes from {@code from} to {@code to}, in ns. */
+    /** Returns the nanoseconds that one byte takes from {@code from} to {@code to}. */
     static long nanosOfOneByte(Socket from, Socket to) throws IOException {
         long begin = System.nanoTime();
         from.getOutputStream().write(1);

@@ -14,7 +14,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Beyond 32 members a routine renewal goes to some members only. Failure detection is what real nodes have. */
+/**
+ * Simulates clusters of more than 32 members, where a routine lease renewal goes to only a subset. The nodes use the
+ * production failure detector.
+ */
 class LargeClusterTest {
     private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
     private static final int NODES = 34;
@@ -28,7 +31,7 @@ class LargeClusterTest {
 
         assertThat(lapses(world, world.runningNodes(), 3)).isZero();
 
-        long allAskAll = 6L * NODES * 2 * (NODES - 1); // six rounds of a renewal and a vote
+        long allAskAll = 6L * NODES * 2 * (NODES - 1); // Six rounds, each with a renewal and a vote per pair.
         assertThat(world.network.deliveredCount() - before).as("all messages").isLessThan(allAskAll);
     }
 
@@ -47,7 +50,7 @@ class LargeClusterTest {
     @Tag("slow")
     void the_smallest_majority_keeps_its_leases_in_a_partition_and_removes_the_others() {
         DowningWorld world = world(NONE);
-        // Scattered, as a node of the model watches the next nine addresses only.
+        // Spread out the minority, because a simulated node monitors only the next nine addresses.
         List<SimulatedDowningNode> few = IntStream.range(0, NODES / 2 - 1)
                 .mapToObj(index -> world.runningNodes().get(2 * index))
                 .toList();
@@ -85,7 +88,7 @@ class LargeClusterTest {
         return lapses(world, world.runningNodes(), 5);
     }
 
-    /** How often one of {@code nodes} is seen without a lease in so many seconds. */
+    /** Samples {@code nodes} every 50 ms for {@code seconds} and counts the samples without a lease. */
     private static long lapses(DowningWorld world, List<SimulatedDowningNode> nodes, int seconds) {
         long lapses = 0;
         for (int step = 0; step < 20 * seconds; step++) {
@@ -99,7 +102,7 @@ class LargeClusterTest {
         return nodes.stream().map(node -> node.name).toList();
     }
 
-    /** All are up and have leases. */
+    /** Returns a simulated cluster in which all nodes are up and hold leases. */
     private static DowningWorld world(Set<DowningRule> off) {
         DowningRunPlan plan = new DowningRunPlan(
                 NODES,

@@ -6,7 +6,7 @@ import dev.muster.faults.FaultPlan;
 import org.junit.jupiter.api.Test;
 
 class FormationSimulationTest {
-    /** More of them by -Dmuster.simulation.formation.seeds=n. */
+    /** Set {@code -Dmuster.simulation.formation.seeds=n} to run more seeds. */
     private static final long SEEDS = Long.getLong("muster.simulation.formation.seeds", 300);
 
     @Test

@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Each rule that safety or the end of all waiting rests on, switched off, must be missed by the simulation. */
+/**
+ * Checks that the simulation finds a violation when any formation rule that safety or liveness depends on is disabled.
+ */
 class PlantedBugsTest {
     @ParameterizedTest(name = "without {0} the races break within {1} seeds")
     @CsvSource({"VOTES, 2", "QUORUM, 20", "PROBATION, 50", "ONE_VOTE, 400", "YOUNG_RUNS, 50"})

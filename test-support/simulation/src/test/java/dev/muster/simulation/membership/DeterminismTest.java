@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 class DeterminismTest {
     private static final int SEEDS = 10;
 
-    /** Over the runs below; another one after each change of what nodes say or when, and the same on every Java version. */
+    /**
+     * The combined trace hash of the runs below. It changes with the content or timing of any message, but not with the
+     * Java version.
+     */
     private static final long TRACE = 7986215060917503530L;
 
     @Test

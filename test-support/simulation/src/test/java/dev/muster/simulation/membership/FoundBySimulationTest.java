@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** What random runs have found, each with the smallest input that shows it. */
+/** Regression tests for bugs that random simulations found, each reduced to a minimal input. */
 class FoundBySimulationTest {
     private static final NodeId SELF = new NodeId("a", 1, 1);
     private static final NodeId OTHER = new NodeId("b", 1, 2);

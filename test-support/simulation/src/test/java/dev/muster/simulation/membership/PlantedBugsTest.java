@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The simulation bites: the machine without one of its rules is caught by random runs that the whole machine passes. */
+/**
+ * Checks that the simulation is sensitive: with one SWIM rule disabled, it finds a violation in random runs that pass
+ * with all rules enabled.
+ */
 @Tag("slow")
 class PlantedBugsTest {
     private static final int MINUTES = 2;

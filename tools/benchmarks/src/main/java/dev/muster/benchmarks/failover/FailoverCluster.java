@@ -61,7 +61,7 @@ final class FailoverCluster implements AutoCloseable {
         BenchCluster cluster = BenchCluster.create(
                 new BenchCluster.ClusterSpec(
                         FailoverNode.class, kindVariant, 1, shards, BenchNodeConfig.NO_PASSIVATION),
-                new BenchCluster.NodePlacement(network::allocateEndpoint, flags));
+                new BenchCluster.NodeLaunchOptions(network::allocateEndpoint, flags));
         FailoverCluster failoverCluster = new FailoverCluster(network, cluster, shards);
         try {
             failoverCluster.startNodes(nodes);

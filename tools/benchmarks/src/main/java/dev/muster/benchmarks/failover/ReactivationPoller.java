@@ -30,7 +30,7 @@ final class ReactivationPoller implements AutoCloseable {
             TargetEntity target, long originalActivationNanos, CompletableFuture<Reactivation> reactivation) {
         void poll() {
             if (!reactivation.isDone()) {
-                target.askActivationNanos(ASK_TIMEOUT)
+                target.askActivatedAtNanos(ASK_TIMEOUT)
                         .whenCompleteAsync((reply, failure) -> onReply(reply), TargetEntity.DIRECT_EXECUTOR);
             }
         }
@@ -45,7 +45,7 @@ final class ReactivationPoller implements AutoCloseable {
     /** Reads the current activation time of each target and starts polling. All targets must be reachable. */
     ReactivationPoller(List<TargetEntity> targets) throws Exception {
         List<CompletionStage<?>> activationTimes = new ArrayList<>();
-        targets.forEach(target -> activationTimes.add(target.askActivationNanos(ASK_TIMEOUT)));
+        targets.forEach(target -> activationTimes.add(target.askActivatedAtNanos(ASK_TIMEOUT)));
         for (int index = 0; index < targets.size(); index++) {
             long activationNanos =
                     (long) activationTimes.get(index).toCompletableFuture().get();

@@ -24,7 +24,7 @@ public final class BenchCluster implements AutoCloseable {
 
     private final ClusterSpec spec;
     private final Path directory;
-    private final NodePlacement placement;
+    private final NodeLaunchOptions placement;
     private final List<NodeEndpoint> endpoints = new ArrayList<>();
     private final List<BenchProcess> children = new ArrayList<>();
 
@@ -51,13 +51,13 @@ public final class BenchCluster implements AutoCloseable {
      * @param endpoints supplies a distinct endpoint for each node
      * @param extraFlags JVM flags that are appended to {@link #JVM_FLAGS} and therefore override them
      */
-    public record NodePlacement(Supplier<NodeEndpoint> endpoints, List<String> extraFlags) {
-        public NodePlacement {
+    public record NodeLaunchOptions(Supplier<NodeEndpoint> endpoints, List<String> extraFlags) {
+        public NodeLaunchOptions {
             extraFlags = List.copyOf(extraFlags);
         }
     }
 
-    private BenchCluster(ClusterSpec spec, Path directory, NodePlacement placement) {
+    private BenchCluster(ClusterSpec spec, Path directory, NodeLaunchOptions placement) {
         this.spec = spec;
         this.directory = directory;
         this.placement = placement;
@@ -77,11 +77,11 @@ public final class BenchCluster implements AutoCloseable {
 
     /** Creates an empty cluster whose nodes will use free loopback ports. */
     public static BenchCluster create(ClusterSpec spec) throws IOException {
-        return create(spec, new NodePlacement(NodeEndpoint::freeLoopback, List.of()));
+        return create(spec, new NodeLaunchOptions(NodeEndpoint::freeLoopback, List.of()));
     }
 
-    /** Creates an empty cluster whose nodes will use the given placement. */
-    public static BenchCluster create(ClusterSpec spec, NodePlacement placement) throws IOException {
+    /** Creates an empty cluster whose nodes will use the given endpoints and extra JVM flags. */
+    public static BenchCluster create(ClusterSpec spec, NodeLaunchOptions placement) throws IOException {
         return new BenchCluster(spec, Files.createTempDirectory("muster-bench"), placement);
     }
 

@@ -95,7 +95,7 @@ final class ClassicSubject implements SubjectNode {
         }
 
         @Override
-        public CompletionStage<?> askActivationNanos(Duration timeout) {
+        public CompletionStage<?> askActivatedAtNanos(Duration timeout) {
             return askEntity(region, id, new PekkoMessage.Since(), timeout);
         }
     }

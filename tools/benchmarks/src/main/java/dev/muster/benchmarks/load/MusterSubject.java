@@ -83,7 +83,7 @@ final class MusterSubject implements SubjectNode {
         }
 
         @Override
-        public CompletionStage<?> askActivationNanos(Duration timeout) {
+        public CompletionStage<?> askActivatedAtNanos(Duration timeout) {
             return entity.ask(new CounterEntity.Since(), timeout);
         }
     }

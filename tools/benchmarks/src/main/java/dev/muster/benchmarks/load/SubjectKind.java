@@ -39,7 +39,7 @@ public enum SubjectKind {
             case MUSTER -> MusterSubject.start(nodeConfig, sink);
             case TYPED -> TypedSubject.start(nodeConfig, sink);
             case CLASSIC -> ClassicSubject.start(nodeConfig, sink);
-            case BARE -> BareSubject.start(nodeConfig, sink);
+            case BARE -> PlainActorSubject.start(nodeConfig, sink);
         };
     }
 }

@@ -25,5 +25,5 @@ public interface TargetEntity {
     CompletionStage<?> askProcessId();
 
     /** Requests the entity's activation time, on the clock of {@code System.nanoTime()}. */
-    CompletionStage<?> askActivationNanos(Duration timeout);
+    CompletionStage<?> askActivatedAtNanos(Duration timeout);
 }

@@ -76,7 +76,7 @@ final class TypedSubject implements SubjectNode {
         }
 
         @Override
-        public CompletionStage<?> askActivationNanos(Duration timeout) {
+        public CompletionStage<?> askActivatedAtNanos(Duration timeout) {
             return askEntity(entity, new PekkoMessage.Since(), timeout);
         }
     }

@@ -66,7 +66,7 @@ public final class StartupBenchmark {
         BenchCluster.ClusterSpec spec =
                 new BenchCluster.ClusterSpec(ActivationNode.class, kind, 1, SHARDS, BenchNodeConfig.NO_PASSIVATION);
         try (BenchCluster cluster =
-                BenchCluster.create(spec, new BenchCluster.NodePlacement(NodeEndpoint::freeLoopback, JVM_FLAGS))) {
+                BenchCluster.create(spec, new BenchCluster.NodeLaunchOptions(NodeEndpoint::freeLoopback, JVM_FLAGS))) {
             long startNanos = System.nanoTime();
             cluster.startNodes(size);
             cluster.child(0)

@@ -1,0 +1,118 @@
+package dev.muster.suites;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.datastax.oss.driver.api.core.CqlSession;
+import dev.muster.cassandra.SharedCassandraServer;
+import dev.muster.runtime.Node;
+import dev.muster.testkit.Cluster;
+import dev.muster.testkit.ClusterNode;
+import dev.muster.testkit.ClusterTest;
+import dev.muster.testkit.Formation;
+import dev.muster.testkit.NodeSetup;
+import dev.muster.testkit.history.History;
+import java.io.IOException;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Runs the scenarios of {@link MusterRollingUpgradeIT} and {@link ApplicationRolloutIT} with Cassandra as the store.
+ */
+@Tag("chaos")
+class CassandraRollingUpgradeIT {
+    @BeforeAll
+    static void start() throws IOException, InterruptedException {
+        OnCassandra.requireServer();
+        OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
+        FormerMuster.unpack(FormerMuster.OLDEST);
+        FormerMuster.unpack(FormerMuster.LATEST);
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 3,
+            entities = Ledger.class,
+            setup = Remembered.class,
+            release = FormerMuster.OLDEST,
+            jvmFlags = {
+                OnCassandra.MAKE_TABLES,
+                "-Dmuster.persistence.cassandra.keyspace=muster_rolls",
+                DowningFlags.LATE,
+                DowningFlags.PATIENT
+            })
+    void data_survives_an_upgrade_from_the_former_muster_release_and_a_rollback(Cluster cluster, History history) {
+        new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history, FormerMuster.OLDEST);
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 3,
+            entities = Ledger.class,
+            setup = Remembered.class,
+            release = FormerMuster.LATEST,
+            jvmFlags = {
+                OnCassandra.MAKE_TABLES,
+                "-Dmuster.persistence.cassandra.keyspace=latest_muster_rolls",
+                DowningFlags.LATE,
+                DowningFlags.PATIENT
+            })
+    void the_latest_former_release_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
+        new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history, FormerMuster.LATEST);
+    }
+
+    /** Combines {@link Visits.Remembered} with Cassandra as the store. */
+    static final class Remembered implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            new Visits.Remembered().prepare(name, node);
+            OnCassandra.choose(node);
+        }
+    }
+
+    /** Selects Cassandra as the store and changes no other setting. */
+    static final class InCassandra implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            OnCassandra.choose(node);
+        }
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 3,
+            entities = {Cart.class, Wishes.class},
+            setup = InCassandra.class,
+            release = ApplicationRolloutIT.FORMER,
+            jvmFlags = {
+                OnCassandra.MAKE_TABLES,
+                "-Dmuster.persistence.cassandra.keyspace=release_rolls",
+                DowningFlags.LATE,
+                DowningFlags.PATIENT
+            })
+    void replies_stay_correct_during_a_rollout_a_rollback_and_a_second_rollout(Cluster cluster) {
+        new ApplicationRolloutIT().requireRightAnswers(cluster);
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 4,
+            formation = Formation.TOGETHER,
+            entities = {Cart.class, Ledger.class, Wishes.class},
+            setup = OnCassandra.class,
+            jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=together"})
+    void one_of_several_simultaneously_starting_nodes_writes_the_contract_and_all_serve(Cluster cluster) {
+        cluster.awaitAllUp();
+        for (ClusterNode node : cluster.nodes()) {
+            String cart = node.name();
+            assertThat(node.<Long>call(member -> member.entity(Cart.class, cart).await(new Cart.Put(3))))
+                    .isEqualTo(3);
+        }
+        try (CqlSession session = OnCassandra.connect()) {
+            assertThat(session.execute("SELECT revision FROM together.state WHERE persistence_id = 'muster contract|'")
+                            .all())
+                    .extracting(row -> row.getLong("revision"))
+                    .containsExactly(1L);
+        }
+    }
+}

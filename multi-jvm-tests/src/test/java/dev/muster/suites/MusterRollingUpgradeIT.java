@@ -1,0 +1,132 @@
+package dev.muster.suites;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.persistence.EventOffset;
+import dev.muster.runtime.Node;
+import dev.muster.testkit.Cluster;
+import dev.muster.testkit.ClusterNode;
+import dev.muster.testkit.ClusterTest;
+import dev.muster.testkit.Release;
+import dev.muster.testkit.history.History;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests a rolling upgrade from a former Muster release to the current one, and a rollback, on the same store. Wire
+ * frames, tables and settings must all be compatible.
+ */
+class MusterRollingUpgradeIT {
+    private static final List<String> NAMES = List.of("n1", "n2", "n3");
+
+    private final List<String> marks = new ArrayList<>();
+
+    @BeforeAll
+    static void unpack() throws IOException, InterruptedException {
+        FormerMuster.unpack(FormerMuster.OLDEST);
+        FormerMuster.unpack(FormerMuster.LATEST);
+    }
+
+    @Test
+    @Tag("slow")
+    @ClusterTest(
+            nodes = 3,
+            entities = Ledger.class,
+            setup = Visits.Remembered.class,
+            release = FormerMuster.OLDEST,
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
+    void current_muster_serves_beside_the_former_release_through_upgrade_and_rollback(
+            Cluster cluster, History history) {
+        requireRollsBothWays(cluster, history, FormerMuster.OLDEST);
+    }
+
+    @Test
+    @Tag("slow")
+    @ClusterTest(
+            nodes = 3,
+            entities = Ledger.class,
+            setup = Visits.Remembered.class,
+            release = FormerMuster.LATEST,
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
+    void the_latest_former_release_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
+        requireRollsBothWays(cluster, history, FormerMuster.LATEST);
+    }
+
+    /**
+     * Upgrades each node from the former release, on which it started, to the current one, and then rolls each back.
+     */
+    void requireRollsBothWays(Cluster cluster, History history, String former) {
+        cluster.awaitAllUp();
+        cluster.nodes().forEach(node -> mark(node, "first"));
+        try (Load load = Load.beginPatiently(history, cluster.nodes())) {
+            load.awaitAcknowledged(cluster, 100);
+
+            for (ClusterNode node : cluster.nodes()) {
+                replace(cluster, load, node, Release.present());
+                node.run(member -> AlwaysOnTracer.on(member)); // Former releases must skip the trace context.
+            }
+            cluster.nodes().forEach(node -> replace(cluster, load, node, Release.of(Path.of(former))));
+
+            cluster.note(load.toString());
+            Audit.requireAnswered(load);
+        }
+        Audit.requireValid(cluster, cluster.node("n1"), history);
+    }
+
+    private void replace(Cluster cluster, Load load, ClusterNode node, Release release) {
+        List<ClusterNode> others = new ArrayList<>(cluster.nodes());
+        others.remove(node);
+        load.use(others);
+        node.stop();
+        node.restart(release);
+        cluster.awaitAllUp();
+        mark(node, release.toString());
+        load.use(cluster.nodes());
+        load.awaitAcknowledged(cluster, 50);
+        List<String> expected = List.copyOf(marks);
+        cluster.awaitOnAll("all marks are seen: " + expected, member -> ReplicatedMarkers.has(member, expected, NAMES));
+        requireEventsOfAll(node);
+    }
+
+    private void mark(ClusterNode node, String occasion) {
+        String name = node.name();
+        String mark = name + " " + occasion;
+        marks.add(mark);
+        node.run(member -> ReplicatedMarkers.mark(member, name, mark));
+        int visits = marks.size();
+        assertThat(node.<Integer>call(member -> member.entity(Visits.class, "all")
+                        .ask(new Visits.Visit(mark), LedgerRequests.PATIENTLY)
+                        .toCompletableFuture()
+                        .join()))
+                .isEqualTo(visits);
+    }
+
+    /** Asserts that the event stream has at least as many events as the ledgers now have lines. */
+    private static void requireEventsOfAll(ClusterNode node) {
+        long lines = node.call(MusterRollingUpgradeIT::lines);
+        assertThat(node.<Long>call(member -> events(member, lines), Cluster.PATIENCE.multipliedBy(3)))
+                .as("events that %s reads in time", node)
+                .isEqualTo(lines);
+    }
+
+    private static long events(Node node, long most) {
+        return node.eventsOf(Ledger.class)
+                .after(EventOffset.START)
+                .take(most)
+                .takeWithin(Cluster.PATIENCE.multipliedBy(2))
+                .runFold(0L, (count, event) -> count + 1, node.system())
+                .toCompletableFuture()
+                .join();
+    }
+
+    private static long lines(Node node) {
+        return Load.ledgers().stream()
+                .mapToLong(ledger -> LedgerRequests.total(node, ledger, LedgerRequests.PATIENTLY))
+                .sum();
+    }
+}

@@ -1,0 +1,14 @@
+package dev.muster.persistence.cassandra;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.muster.persistence.JournalContract;
+
+/** Runs the journal contract with fencing at recovery only, instead of on every write. */
+class FenceAtRecoveryJournalTest extends JournalContract {
+    @Override
+    protected Config journal() {
+        return ConfigFactory.parseString("muster.persistence.cassandra.stale-writes-found-at-recovery = [\"*\"]")
+                .withFallback(TestCassandra.keyspaceOfSmallPartitions("late_found"));
+    }
+}

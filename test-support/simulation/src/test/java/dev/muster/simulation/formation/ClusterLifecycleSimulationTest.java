@@ -1,0 +1,79 @@
+package dev.muster.simulation.formation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.membership.formation.FormationProtocol;
+import dev.muster.membership.formation.FormationRule;
+import dev.muster.simulation.downing.ClusterLifecycleRun;
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Simulates formation, downing, supervisor restarts and the store together. */
+class ClusterLifecycleSimulationTest {
+    private static final int SEEDS = 12;
+    private static final int MANY_SEEDS = 3_000;
+    private static final Set<FormationRule> ALL = EnumSet.noneOf(FormationRule.class);
+    private static final Set<dev.muster.membership.lease.DowningRule> ALL_OF_DOWNING =
+            EnumSet.noneOf(dev.muster.membership.lease.DowningRule.class);
+
+    @ParameterizedTest
+    @EnumSource
+    void one_cluster_remains_after_all_faults_and_two_never_share_a_store(ClusterLifecycleRun.StoreMode storeMode) {
+        requireSound(storeMode, SEEDS);
+    }
+
+    @Tag("chaos")
+    @ParameterizedTest
+    @EnumSource
+    void one_cluster_remains_for_thousands_of_seeds(ClusterLifecycleRun.StoreMode storeMode) {
+        requireSound(storeMode, MANY_SEEDS);
+    }
+
+    private static void requireSound(ClusterLifecycleRun.StoreMode storeMode, int seeds) {
+        for (long seed = 1; seed <= seeds; seed++) {
+            assertThat(ClusterLifecycleRun.run(seed, storeMode))
+                    .as("seed %d", seed)
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void the_simulation_detects_formation_that_ignores_the_store() {
+        assertThat(run(5, ClusterLifecycleRun.StoreMode.SHARED, EnumSet.of(FormationRule.STORE), ALL_OF_DOWNING))
+                .hasValueSatisfying(broken -> assertThat(broken).contains("act for two clusters"));
+    }
+
+    @Test
+    void the_simulation_detects_a_younger_cluster_that_does_not_shut_down() {
+        assertThat(run(1, ClusterLifecycleRun.StoreMode.NONE, EnumSet.of(FormationRule.YOUNGER_ENDS), ALL_OF_DOWNING))
+                .hasValueSatisfying(broken -> assertThat(broken).contains("the cluster has not recovered"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = dev.muster.membership.lease.DowningRule.class,
+            names = {"RECORDED_VOTERS", "STORE_BREAKS_TIES"})
+    void the_simulation_detects_a_half_that_continues_without_consulting_the_store(
+            dev.muster.membership.lease.DowningRule rule) {
+        assertThat(run(1, ClusterLifecycleRun.StoreMode.SHARED, ALL, EnumSet.of(rule)))
+                .hasValueSatisfying(broken -> assertThat(broken).contains("while it holds a lease"));
+    }
+
+    private static Optional<String> run(
+            long seed,
+            ClusterLifecycleRun.StoreMode storeMode,
+            Set<FormationRule> off,
+            Set<dev.muster.membership.lease.DowningRule> offInDowning) {
+        return ClusterLifecycleRun.run(
+                seed,
+                storeMode,
+                (startTime, settings, random) ->
+                        new FormationProtocol(startTime, settings, storeMode.longestLease(), random, off),
+                offInDowning);
+    }
+}
