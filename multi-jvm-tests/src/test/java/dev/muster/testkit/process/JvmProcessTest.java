@@ -73,7 +73,7 @@ class JvmProcessTest {
                 .hasMessageContaining("an element of it is a " + Tally.class.getName());
         assertThatThrownBy(() -> process.call(tally -> new byte[ControlChannel.MAX_CONTENT_BYTES], PATIENCE))
                 .isInstanceOf(RemoteCallException.class)
-                .hasMessageContaining("but the limit is  " + ControlChannel.MAX_CONTENT_BYTES);
+                .hasMessageContaining("but the limit is " + ControlChannel.MAX_CONTENT_BYTES);
 
         assertThat(process.<Long>call(tally -> tally.add(3), PATIENCE)).isEqualTo(3);
     }

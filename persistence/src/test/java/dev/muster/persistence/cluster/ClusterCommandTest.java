@@ -83,7 +83,7 @@ class ClusterCommandTest {
 
             assertThatThrownBy(() -> members.removeMembers(List.of(alive.address())))
                     .isInstanceOf(IllegalStateException.class)
-                    .hasMessage(alive.address() + "  accepts connections, so it is not lost; stop it first");
+                    .hasMessage(alive.address() + " accepts connections, so it is not lost; stop it first");
         }
     }
 

@@ -65,7 +65,7 @@ class SettingsReaderTest {
                 .containsExactly("a");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> reader.merge(NAME, NOTHING, environment))
-                .withMessageContaining(name + "  matches no setting");
+                .withMessageContaining(name + " matches no setting");
     }
 
     @ParameterizedTest(name = "{0} => listens at {1}:{2}")

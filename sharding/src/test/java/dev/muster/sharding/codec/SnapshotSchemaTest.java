@@ -56,7 +56,7 @@ class SnapshotSchemaTest {
                 "one less in a list   | {lines:[{name:'a',price:{cents:1}},{name:'a'}],rates:{},note:'a'}         | MISSING",
                 "one less in a map    | {lines:[],rates:{x:{@type:'Fixed'}}}                                  | MISSING",
                 "an unknown member    | {lines:[],rates:{x:{@type:'Free'}}}                                   | MISSING",
-                "a number for a record| {lines:[{name:'a',price:1}],rates:{}}                                 | LACKING"
+                "a number for a record| {lines:[{name:'a',price:1}],rates:{}}                                 | MISSING"
             })
     void components_are_compared_at_every_nesting_level(String name, String value, ComponentMatch found)
             throws IOException {

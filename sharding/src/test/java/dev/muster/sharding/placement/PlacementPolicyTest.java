@@ -26,7 +26,7 @@ final class PlacementPolicyTest {
     @ParameterizedTest
     @EnumSource(
             value = Eligibility.class,
-            names = {"CHANGING", "UNREACHABLE"})
+            names = {"JOINING_OR_LEAVING", "UNREACHABLE"})
     void a_joining_leaving_or_unreachable_member_gets_no_shard_and_stops_rebalancing(Eligibility eligibility) {
         List<PlacementMember> peers = List.of(A, new PlacementMember(PlacementHost.at("b:1"), eligibility));
 

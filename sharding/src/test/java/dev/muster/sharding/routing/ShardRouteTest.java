@@ -195,7 +195,7 @@ class ShardRouteTest {
 
         assertThatIllegalStateException()
                 .isThrownBy(() -> route.onMessageHeld(0))
-                .withMessageContaining("open to a:1");
+                .withMessageContaining("the route to a:1#1 is open");
     }
 
     private void open(NodeId owner, long epoch) {

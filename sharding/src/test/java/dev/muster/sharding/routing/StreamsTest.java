@@ -350,7 +350,7 @@ class StreamsTest {
     }
 
     @Test
-    void an_oversized_request_is_rejected_without_stopping_the_stream() {
+    void an_unserializable_request_is_rejected_without_stopping_the_stream() {
         right.takes(Taking.each((by, delivery) -> delivery.replyTo().reply(Counter.Add.class, by)));
         PendingAsk<Long> unknown = left.ask("c1", LONG);
         PendingAsk<Long> good = left.ask("c1", LONG);
