@@ -84,15 +84,16 @@ public final class JournalMetrics implements Extension {
     }
 
     /**
-     * Returns the number of entities for which this node's journal currently holds writer state. An entity counts from
-     * its recovery until it stops.
+     * Returns the number of entities that have recovered through this node's journal and have not stopped yet. Each of
+     * them is the current writer of its persistence id on this node.
      */
     public long writers() {
         return writers.sum();
     }
 
     /**
-     * Adjusts {@link #writers}. Called by journals.
+     * Adjusts {@link #writers}, the number of entities that are currently writing through this node's journal. Called
+     * by journals.
      *
      * @param delta positive when entities are activated, negative when they stop
      */
@@ -116,12 +117,15 @@ public final class JournalMetrics implements Extension {
         (isConflict ? fencedWrites : failedWrites).increment();
     }
 
-    /** Increments {@link #rejectedWrites}. Called by store plugins. */
+    /** Counts a write that could not be serialized in {@link #rejectedWrites}. Called by store plugins. */
     public void countRejected() {
         rejectedWrites.increment();
     }
 
-    /** Increments {@link #unclearWrites}. Called by store plugins. */
+    /**
+     * Counts a write whose outcome was unknown, typically after a timeout, in {@link #unclearWrites}. Called by store
+     * plugins.
+     */
     public void countUnclear() {
         unclearWrites.increment();
     }

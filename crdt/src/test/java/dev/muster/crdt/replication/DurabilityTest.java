@@ -91,7 +91,7 @@ class DurabilityTest {
         cluster.crash(0);
         cluster.start(0);
         cluster.network()
-                .afterEach(() -> assertThat(cluster.all())
+                .setCheckAfterEachEvent(() -> assertThat(cluster.all())
                         .allMatch(node -> set(node, SET).size() == 0
                                 && node.store.counterSlot(COUNTER).value() <= 5));
         cluster.runFor(10 * SECOND);
@@ -280,7 +280,7 @@ class DurabilityTest {
                 long stored = 3L * round;
                 Set<String> ended = new TreeSet<>();
                 starting.network()
-                        .afterEach(() -> starting.all()
+                        .setCheckAfterEachEvent(() -> starting.all()
                                 .forEach(node -> node.replicator
                                         .drainOutcomes(starting.network().nowNanos())
                                         .forEach(end -> {

@@ -53,7 +53,7 @@ final class ReplicationSchedule {
                 .withDuplication(0.2)
                 .withDelay(Delay.between(1000, (1 + random.nextInt(300)) * MILLI)));
         int every = firstNodes > PeerOverlay.MAX_FULL_MESH_SIZE ? firstNodes : 1;
-        cluster.network().afterEach(() -> {
+        cluster.network().setCheckAfterEachEvent(() -> {
             if (events++ % every == 0) {
                 check();
             }

@@ -188,14 +188,14 @@ class ReplicationTest {
             cluster.runFor(SECOND);
             int expected = 10 * (run + 1);
             cluster.network()
-                    .afterEach(() -> assertThat(cluster.all().subList(0, 2))
+                    .setCheckAfterEachEvent(() -> assertThat(cluster.all().subList(0, 2))
                             .allMatch(node -> node.store
                                             .counterSlot(Handles.counter("clicks"))
                                             .value()
                                     == expected));
             cluster.crash(2);
             cluster.runFor(8 * SECOND);
-            cluster.network().afterEach(() -> {});
+            cluster.network().setCheckAfterEachEvent(() -> {});
             cluster.start(2);
             cluster.runFor(SECOND);
         }

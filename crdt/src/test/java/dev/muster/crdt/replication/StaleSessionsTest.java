@@ -30,7 +30,7 @@ class StaleSessionsTest {
     @Test
     void no_node_shows_a_session_of_a_removed_incarnation_across_1000_restarts() {
         cluster.faults(LinkFaults.quiet().withLoss(0.1).withDelay(Delay.between(MILLI, 50 * MILLI)));
-        cluster.network().afterEach(() -> cluster.all().forEach(StaleSessionsTest::requireNoGhost));
+        cluster.network().setCheckAfterEachEvent(() -> cluster.all().forEach(StaleSessionsTest::requireNoGhost));
         SplittableRandom random = new SplittableRandom(1);
         for (int restart = 0; restart < RESTARTS; restart++) {
             int number = random.nextInt(3);

@@ -36,8 +36,8 @@ public final class CassandraEventLog implements EventLog {
     private static final int PARALLEL_SECONDS = 16;
 
     /**
-     * Kept low because the 16 stripes of a consumer run in parallel, and every entry in flight holds its payloads in
-     * memory.
+     * How many index entries a stream loads concurrently if it reads only some of the entities. The limit is low
+     * because a consumer runs 16 such streams in parallel, and every entry in flight holds its payloads in memory.
      */
     private static final int PARALLEL_ENTRIES_PER_STRIPE = 8;
 
@@ -87,7 +87,7 @@ public final class CassandraEventLog implements EventLog {
             String entityType, Slices slices, SliceStripe stripe, EventOffset after) {
         return Source.completionStage(clock.whenMeasured().thenCompose(measured -> session.storeIdentity()))
                 .flatMapConcat(store -> Source.completionStage(parseStartOffset(store, after))
-                        .flatMapConcat(start -> secondsWithEntries(entityType, start.second())
+                        .flatMapConcat(start -> streamSecondsWithIndexEntries(entityType, start.second())
                                 .mapAsync(PARALLEL_SECONDS, second -> loadIndexEntries(entityType, second, slices))
                                 .mapConcat(entries -> entries)
                                 .filter(entry -> !entry.isBefore(start) && stripe.contains(entry.persistenceId()))
@@ -100,12 +100,12 @@ public final class CassandraEventLog implements EventLog {
                                 .statefulMapConcat(() -> newDeduplicator(start))));
     }
 
-    private Source<Long, NotUsed> secondsWithEntries(String entityType, long fromSecond) {
+    private Source<Long, NotUsed> streamSecondsWithIndexEntries(String entityType, long fromSecond) {
         IndexFollower follower = followers.computeIfAbsent(
                 entityType, type -> new IndexFollower(index, clock, type, IDLE_CLOSE_INTERVAL));
         return Source.<Long, List<Long>>unfoldAsync(
                         fromSecond,
-                        next -> follower.nextSeconds(next)
+                        next -> follower.nextReadableSeconds(next)
                                 .thenApply(found -> Optional.of(Pair.create(found.next(), found.nonEmpty()))))
                 .mapConcat(seconds -> seconds);
     }

@@ -72,7 +72,7 @@ public final class CassandraJournal extends AsyncWriteJournal {
                                     Erasure.GENERATION_SPAN,
                                     fencingModeFor(id),
                                     metrics::countUnclear,
-                                    lostWrites::report))));
+                                    lostWrites::reportAndCheckIfAccepted))));
 
     /** Creates the journal on the actor system's Cassandra session. Pekko calls this constructor by reflection. */
     public CassandraJournal() {}
@@ -81,7 +81,7 @@ public final class CassandraJournal extends AsyncWriteJournal {
     public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> messages) {
         return new SerializedWrites(messages, serialization, metrics)
                 .storeWith((persistenceId, events) -> SerializedWrites.recordMetrics(
-                        metrics, write(getOrRegisterWriter(persistenceId), events), events.size()));
+                        metrics, writeEventsOrFail(getOrRegisterWriter(persistenceId), events), events.size()));
     }
 
     @Override
@@ -89,7 +89,9 @@ public final class CassandraJournal extends AsyncWriteJournal {
     public Future<@Nullable Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
         return PluginFutures.toScalaVoid(SerializedWrites.recordMetrics(
                 metrics,
-                getOrRegisterWriter(persistenceId).getOrOpenLog().thenCompose(log -> log.delete(toSequenceNr)),
+                getOrRegisterWriter(persistenceId)
+                        .getOrOpenLog()
+                        .thenCompose(log -> log.deleteUpToOrFail(toSequenceNr)),
                 0));
     }
 
@@ -103,11 +105,11 @@ public final class CassandraJournal extends AsyncWriteJournal {
                 ? CompletableFuture.failedFuture(
                         new IllegalStateException("The actor that was recovering [" + persistenceId + "] has stopped."))
                 : writer.getOrOpenLog().thenCompose(log -> {
-                    Tail tail = log.tail();
+                    Tail tail = log.cachedLastPartition();
                     long deletedTo = tail.head().deletedTo();
                     long from = Math.max(fromSequenceNr, deletedTo + 1);
-                    return requireNewestSnapshot(persistenceId, fromSequenceNr, deletedTo)
-                            .thenCompose(newest -> replay.replayForRecovery(log, from, toSequenceNr, lostWrites));
+                    return failIfSnapshotOutdated(persistenceId, fromSequenceNr, deletedTo)
+                            .thenCompose(newest -> replay.replayForRecoveryOrFail(log, from, toSequenceNr, lostWrites));
                 });
         return PluginFutures.toScalaVoid(replayed);
     }
@@ -118,15 +120,16 @@ public final class CassandraJournal extends AsyncWriteJournal {
         return PluginFutures.toScala(writer.getOrOpenLog()
                 .thenCompose(log -> log.acquireFence(fromSequenceNr)
                         .thenCompose(highest -> isIndexed(persistenceId)
-                                ? reindexLastWrite(writer.writeClock(), log).thenApply(indexed -> highest)
+                                ? reindexLastWriteOrFail(writer.writeClock(), log)
+                                        .thenApply(indexed -> highest)
                                 : CompletableFuture.completedFuture(highest))));
     }
 
     /**
      * Fails with {@link OutdatedSnapshotException} if the recovery needs events that were deleted in favor of a
-     * snapshot newer than the one it loaded.
+     * snapshot newer than the one it loaded. Otherwise completes with true.
      */
-    private CompletableFuture<Boolean> requireNewestSnapshot(
+    private CompletableFuture<Boolean> failIfSnapshotOutdated(
             String persistenceId, long fromSequenceNr, long deletedTo) {
         return deletedTo < fromSequenceNr
                 ? CompletableFuture.completedFuture(true)
@@ -138,53 +141,54 @@ public final class CassandraJournal extends AsyncWriteJournal {
                 });
     }
 
-    private CompletableFuture<Boolean> write(WriterState writer, List<SerializedEvent> events) {
+    private CompletableFuture<Boolean> writeEventsOrFail(WriterState writer, List<SerializedEvent> events) {
         WriteClock writeClock = writer.writeClock();
         return writer.getOrOpenLog()
-                .thenCompose(log -> isEventLogEnabled && EventIndex.hasType(writeClock.persistenceId())
-                        ? writeIndexed(log, writeClock, events)
-                        : log.write(events));
+                .thenCompose(log -> isEventLogEnabled && EventIndex.hasEntityTypePrefix(writeClock.persistenceId())
+                        ? writeAndIndexEventsOrFail(log, writeClock, events)
+                        : log.writeOrFail(events));
     }
 
-    private CompletableFuture<Boolean> writeIndexed(
+    private CompletableFuture<Boolean> writeAndIndexEventsOrFail(
             FencedLog log, WriteClock writeClock, List<SerializedEvent> events) {
-        // Unindexed writes need this timestamp too: recovery by an earlier release uses it to find the start of the
-        // last write.
+        // Every write gets this timestamp, even if it is not added to the event index: when an earlier release recovers
+        // the entity, it finds the rows of the last atomic write by their shared timestamp.
         long millis = writeClock.nextMillis(clock.millis());
         List<SerializedEvent> timestamped =
                 events.stream().map(event -> event.withTimestamp(millis)).toList();
-        // Bookkeeping entries are not indexed, because a reader reports a gap for every indexed entry that has been
-        // deleted.
+        // Bookkeeping entries (stored replies, messages and reminders) are left out of the event index. Otherwise,
+        // deleting them would make event log readers report missed events.
         List<SerializedEvent> indexed = events.stream()
                 .filter(event -> !BookkeepingEntries.isBookkeeping(event.payload()))
                 .toList();
         if (indexed.isEmpty() || !isIndexed(writeClock.persistenceId())) {
-            return log.write(timestamped);
+            return log.writeOrFail(timestamped);
         }
         long first = indexed.get(0).sequenceNr();
         long last = indexed.get(indexed.size() - 1).sequenceNr();
         if (fencingModeFor(writeClock.persistenceId()) == FencingMode.AT_RECOVERY) {
             return indexWriter
-                    .addDuringWrite(writeClock, first, last, log.write(timestamped))
+                    .addDuringWrite(writeClock, first, last, log.writeOrFail(timestamped))
                     .thenApply(entry -> true);
         }
         CompletableFuture<IndexEntry> announced = new CompletableFuture<>();
-        return log.write(
+        return log.writeOrFail(
                         timestamped,
                         epoch -> indexWriter
-                                .announce(writeClock, first, last, epoch)
+                                .indexBeforeWrite(writeClock, first, last, epoch)
                                 .thenAccept(announced::complete))
-                .thenCompose(stored -> indexWriter.confirmAnnouncement(writeClock, announced.join()))
+                .thenCompose(stored -> indexWriter.reindexIfClosedDuringWrite(writeClock, announced.join()))
                 .thenApply(entry -> true);
     }
 
     /**
-     * Indexes the last stored write again, because its writer may have failed before indexing it, and advances the
-     * write clock to its timestamp. Does nothing if that write has been deleted.
+     * Adds the entity's last stored write to the event index again, because its writer may have crashed before indexing
+     * it, and advances the write clock to that write's timestamp. Does nothing if the write has been deleted. Completes
+     * with true or fails.
      */
-    private CompletableFuture<Boolean> reindexLastWrite(WriteClock writeClock, FencedLog log) {
-        long highest = log.tail().highestSequenceNr();
-        return highest <= log.tail().head().deletedTo()
+    private CompletableFuture<Boolean> reindexLastWriteOrFail(WriteClock writeClock, FencedLog log) {
+        long highest = log.cachedLastPartition().highestSequenceNr();
+        return highest <= log.cachedLastPartition().head().deletedTo()
                 ? CompletableFuture.completedFuture(true)
                 : log.findPartitionNumber(highest)
                         .thenCompose(partition ->
@@ -207,8 +211,8 @@ public final class CassandraJournal extends AsyncWriteJournal {
     }
 
     /**
-     * Registers the sender if it writes without having recovered. Must run on the journal's actor, because it calls
-     * {@code sender()}.
+     * Returns the writer state of a persistence id, and registers the sending actor as its writer if the id has none.
+     * Must run on the journal's actor, because it calls {@code sender()}.
      */
     private WriterState getOrRegisterWriter(String persistenceId) {
         WriterState known = writers.get(persistenceId);
@@ -216,8 +220,8 @@ public final class CassandraJournal extends AsyncWriteJournal {
     }
 
     /**
-     * An entity's persistence id starts with its type name, which selects the mode. Muster's internal logs are always
-     * fenced on every write.
+     * Returns whether ownership of a persistence id is checked on every write or only at recovery. That is configured
+     * per entity type, which is the prefix of the id. Muster's internal logs are always checked on every write.
      */
     private FencingMode fencingModeFor(String persistenceId) {
         int end = persistenceId.indexOf('|');
@@ -235,7 +239,7 @@ public final class CassandraJournal extends AsyncWriteJournal {
         private @Nullable CompletableFuture<FencedLog> log;
 
         /**
-         * Creates the state without opening the log.
+         * Creates the writer state of a persistence id. Its {@link FencedLog} is opened on first use.
          *
          * @param logFactory opens the log, which requires a reachable store; called again after a failure
          */
@@ -259,12 +263,12 @@ public final class CassandraJournal extends AsyncWriteJournal {
     }
 
     /**
-     * The most recent atomic write of a persistence id, recognized by the timestamp that its entries share.
-     * {@code first} and {@code last} are the sequence numbers of its events, or 0 if it contains only bookkeeping
-     * entries.
+     * The most recent atomic write of a persistence id, recognized by the timestamp that its rows share. {@code first}
+     * and {@code last} are the sequence numbers of its events, or 0 if it contains only stored replies, messages and
+     * reminders.
      */
     record LastWrite(long first, long last, long millis) {
-        /** The result for a partition without entries. */
+        /** Represents the absence of a last write, for a partition without rows. */
         static final LastWrite NONE = new LastWrite(0, 0, 0);
 
         private static final String SELECT_EVENTS =
@@ -280,10 +284,10 @@ public final class CassandraJournal extends AsyncWriteJournal {
         static CompletableFuture<LastWrite> read(CassandraSession session, PartitionKey partition) {
             return session.bind(SELECT_EVENTS, partition.persistenceId(), partition.partitionNr())
                     .thenCompose(query -> session.execute(query.setPageSize(PAGE_SIZE)))
-                    .thenCompose(page -> scanBackward(page, NONE));
+                    .thenCompose(page -> scanBackToStartOfLastWrite(page, NONE));
         }
 
-        private static CompletableFuture<LastWrite> scanBackward(AsyncResultSet page, LastWrite known) {
+        private static CompletableFuture<LastWrite> scanBackToStartOfLastWrite(AsyncResultSet page, LastWrite known) {
             LastWrite write = known;
             for (Row row : page.currentPage()) {
                 long sequenceNr = row.getLong("sequence_nr");
@@ -300,7 +304,9 @@ public final class CassandraJournal extends AsyncWriteJournal {
             }
             LastWrite soFar = write;
             return page.hasMorePages()
-                    ? page.fetchNextPage().toCompletableFuture().thenCompose(next -> scanBackward(next, soFar))
+                    ? page.fetchNextPage()
+                            .toCompletableFuture()
+                            .thenCompose(next -> scanBackToStartOfLastWrite(next, soFar))
                     : completedFuture(soFar);
         }
     }

@@ -55,7 +55,7 @@ final class CassandraPartitionStore implements PartitionStore {
     @Override
     public CompletableFuture<UpdateResult> compareAndSet(HeadUpdate update) {
         PartitionKey partition = update.partition();
-        CompletableFuture<BoundStatement> head = session.bind(UPDATE_HEAD, updateValues(update));
+        CompletableFuture<BoundStatement> head = session.bind(UPDATE_HEAD, bindValuesForHeadUpdate(update));
         CompletableFuture<? extends Statement<?>> all = update.events().isEmpty()
                 ? head
                 : head.thenCompose(first -> bindInserts(
@@ -73,7 +73,8 @@ final class CassandraPartitionStore implements PartitionStore {
     }
 
     @Override
-    public CompletableFuture<Boolean> insertUnfenced(PartitionKey partition, long epoch, List<SerializedEvent> events) {
+    public CompletableFuture<Boolean> insertUnfencedOrFail(
+            PartitionKey partition, long epoch, List<SerializedEvent> events) {
         return bindInserts(partition, epoch, events)
                 .thenCompose(inserts -> session.execute(
                         inserts.size() == 1
@@ -108,7 +109,7 @@ final class CassandraPartitionStore implements PartitionStore {
     }
 
     @Override
-    public CompletableFuture<Boolean> deleteRows(PartitionKey partition, long toSequenceNr) {
+    public CompletableFuture<Boolean> deleteRowsOrFail(PartitionKey partition, long toSequenceNr) {
         return session.execute(
                         "DELETE FROM ${keyspace}.event USING TIMESTAMP " + Erasure.TIMESTAMP_MICROS + WHERE_PARTITION
                                 + " AND sequence_nr <= ?",
@@ -123,28 +124,32 @@ final class CassandraPartitionStore implements PartitionStore {
         return session.prepare(INSERT_EVENT).thenApply(insert -> {
             List<BoundStatement> inserts = new ArrayList<>();
             for (SerializedEvent event : events) {
-                inserts.add(insert.bind(eventValues(partition, epoch, event)));
+                inserts.add(insert.bind(bindValuesForEventInsert(partition, epoch, event)));
             }
             return inserts;
         });
     }
 
-    private static @Nullable Object[] updateValues(HeadUpdate update) {
-        List<@Nullable Object> values = new ArrayList<>(headColumns(update.after()));
+    private static @Nullable Object[] bindValuesForHeadUpdate(HeadUpdate update) {
+        List<@Nullable Object> values = new ArrayList<>(toHeadColumnValues(update.after()));
         values.add(update.partition().persistenceId());
         values.add(update.partition().partitionNr());
-        values.addAll(headColumns(update.before()));
+        values.addAll(toHeadColumnValues(update.before()));
         return values.toArray();
     }
 
-    private static List<@Nullable Object> headColumns(Head head) {
+    private static List<@Nullable Object> toHeadColumnValues(Head head) {
         return head.equals(Head.NONE)
                 ? Collections.nCopies(4, null)
                 : Arrays.asList(head.epoch(), head.highestSequenceNr(), head.openedAt(), head.deletedTo());
     }
 
-    /** Absent metadata is left unset, because binding null would write a tombstone. */
-    private static @Nullable Object[] eventValues(PartitionKey partition, long epoch, SerializedEvent encoded) {
+    /**
+     * Returns the bind values for inserting one event. The metadata columns are left unset if there is no metadata,
+     * because binding null would write a Cassandra tombstone.
+     */
+    private static @Nullable Object[] bindValuesForEventInsert(
+            PartitionKey partition, long epoch, SerializedEvent encoded) {
         PersistentRepr event = encoded.event();
         List<@Nullable Object> values = new ArrayList<>(List.of(
                 partition.persistenceId(),

@@ -34,7 +34,9 @@ final class CassandraReplay {
     private final String persistenceId;
     private final Consumer<PersistentRepr> consumer;
     private long remaining;
-    /** Non-null only during a recovery that checks for holes in the sequence numbers. */
+    /**
+     * Receives reports of missing sequence numbers. It is null unless this replay is a recovery that checks for them.
+     */
     private @Nullable LostWriteRegistry lossRegistry;
 
     private long nextSequenceNr;
@@ -53,71 +55,85 @@ final class CassandraReplay {
     }
 
     /**
-     * Replays the events that a recovery needs, after {@code log} has acquired the fence. Fails at the first hole that
-     * the operator has not accepted, before delivering any later event.
+     * Replays the events that an entity's recovery needs, after {@code log} has locked out the previous writer. Fails
+     * at the first missing sequence number, before delivering any later event, unless the operator has accepted that
+     * loss in the configuration. Otherwise completes with true.
      */
-    CompletableFuture<Boolean> replayForRecovery(
+    CompletableFuture<Boolean> replayForRecoveryOrFail(
             FencedLog log, long fromSequenceNr, long toSequenceNr, LostWriteRegistry lostWrites) {
-        Tail tail = log.tail();
+        Tail tail = log.cachedLastPartition();
         lossRegistry = log.isEveryWriteFenced() ? lostWrites : null;
         nextSequenceNr = fromSequenceNr;
-        return replayUpToTail(log, tail, fromSequenceNr, toSequenceNr)
+        return replayUpToTailOrFail(log, tail, fromSequenceNr, toSequenceNr)
                 .thenApply(replayed -> {
                     if (remaining > 0 && toSequenceNr >= tail.highestSequenceNr()) {
-                        requireNoHoleBefore(tail.highestSequenceNr() + 1);
+                        requireNoMissingEventsBefore(tail.highestSequenceNr() + 1);
                     }
                     return true;
                 })
                 .exceptionallyCompose(failure -> PluginFutures.unwrap(failure) instanceof LostWritesException loss
-                        ? confirmLoss(loss, log, fromSequenceNr, lostWrites)
+                        ? failAsLostOrOutdatedSnapshot(loss, log, fromSequenceNr, lostWrites)
                         : failedFuture(failure));
     }
 
-    /** Checks whether a later owner deleted the missing events during this replay, in which case they are not lost. */
-    private CompletableFuture<Boolean> confirmLoss(
+    /**
+     * Handles events that were missing during a recovery, and always fails. If a newer owner of the entity deleted them
+     * in the meantime, the failure is an {@link OutdatedSnapshotException}. Otherwise they are reported as lost.
+     */
+    private CompletableFuture<Boolean> failAsLostOrOutdatedSnapshot(
             LostWritesException loss, FencedLog log, long fromSequenceNr, LostWriteRegistry lostWrites) {
-        return log.readDeletedTo(nextSequenceNr)
+        return log.readDeletionWatermark(nextSequenceNr)
                 .thenCompose(deletedTo -> deletedTo >= nextSequenceNr
                         ? failedFuture(new OutdatedSnapshotException(persistenceId, fromSequenceNr, deletedTo))
                         : lostWrites.<Boolean>reportLossOnFailure(failedFuture(loss)));
     }
 
-    private void requireNoHoleBefore(long sequenceNr) {
+    private void requireNoMissingEventsBefore(long sequenceNr) {
         LostWriteRegistry registry = lossRegistry;
         if (registry != null && sequenceNr > nextSequenceNr) {
-            LostWritesException loss = LostWritesException.ofHole(persistenceId, nextSequenceNr, sequenceNr - 1);
+            LostWritesException loss =
+                    LostWritesException.ofMissingSequenceNumbers(persistenceId, nextSequenceNr, sequenceNr - 1);
             if (!registry.isAccepted(loss)) {
                 throw loss;
             }
-            registry.report(loss);
+            registry.reportAndCheckIfAccepted(loss);
         }
     }
 
-    /** Replays an inclusive range of sequence numbers from a log whose last partition is known. */
-    CompletableFuture<Boolean> replayUpToTail(FencedLog log, Tail tail, long fromSequenceNr, long toSequenceNr) {
+    /**
+     * Replays an inclusive range of sequence numbers, reading no further than the partition {@code tail}. Completes
+     * with true or fails.
+     */
+    CompletableFuture<Boolean> replayUpToTailOrFail(FencedLog log, Tail tail, long fromSequenceNr, long toSequenceNr) {
         CompletableFuture<Long> first = fromSequenceNr > tail.head().openedAt()
                 ? completedFuture(tail.partitionNr())
                 : log.findPartitionNumber(fromSequenceNr);
-        return first.thenCompose(number -> replayPartitions(number, tail.partitionNr(), fromSequenceNr, toSequenceNr));
+        return first.thenCompose(
+                number -> replayPartitionsOrFail(number, tail.partitionNr(), fromSequenceNr, toSequenceNr));
     }
 
-    /** Replays an inclusive range of sequence numbers from an inclusive range of partitions. */
-    CompletableFuture<Boolean> replayPartitions(
+    /**
+     * Replays an inclusive range of sequence numbers from an inclusive range of partitions. Completes with true or
+     * fails.
+     */
+    CompletableFuture<Boolean> replayPartitionsOrFail(
             long partition, long lastPartition, long fromSequenceNr, long toSequenceNr) {
         if (remaining <= 0 || partition > lastPartition || fromSequenceNr > toSequenceNr) {
             return completedFuture(true);
         }
         return session.bind(SELECT_EVENTS, persistenceId, partition, fromSequenceNr, toSequenceNr)
-                .thenCompose(query -> readPage(query, PageSize.INITIAL))
-                .thenCompose(replayed -> replayPartitions(partition + 1, lastPartition, fromSequenceNr, toSequenceNr));
+                .thenCompose(query -> replayRemainingPagesOrFail(query, PageSize.INITIAL))
+                .thenCompose(
+                        replayed -> replayPartitionsOrFail(partition + 1, lastPartition, fromSequenceNr, toSequenceNr));
     }
 
-    private CompletableFuture<Boolean> readPage(BoundStatement query, PageSize size) {
+    private CompletableFuture<Boolean> replayRemainingPagesOrFail(BoundStatement query, PageSize size) {
         return session.executeLargeRead(query.setPageSize(size.rows()))
-                .thenComposeAsync(page -> deliverPage(query, size, page), session.executor());
+                .thenComposeAsync(page -> deliverPageAndContinueOrFail(query, size, page), session.executor());
     }
 
-    private CompletableFuture<Boolean> deliverPage(BoundStatement query, PageSize size, AsyncResultSet page) {
+    private CompletableFuture<Boolean> deliverPageAndContinueOrFail(
+            BoundStatement query, PageSize size, AsyncResultSet page) {
         int rows = page.remaining();
         long bytes = 0;
         for (Row row : page.currentPage()) {
@@ -127,7 +143,7 @@ final class CassandraReplay {
             long sequenceNr = row.getLong("sequence_nr");
             if (BookkeepingEntries.isWrittenByEntity(
                     row.getInt("serializer_id"), row.getString("serializer_manifest"))) {
-                requireNoHoleBefore(sequenceNr);
+                requireNoMissingEventsBefore(sequenceNr);
             }
             consumer.accept(toPersistentRepr(row));
             nextSequenceNr = sequenceNr + 1;
@@ -135,7 +151,8 @@ final class CassandraReplay {
             bytes += payloadBytes(row);
         }
         return remaining > 0 && page.hasMorePages()
-                ? readPage(query.setPagingState(page.getExecutionInfo().getPagingState()), size.nextAfter(rows, bytes))
+                ? replayRemainingPagesOrFail(
+                        query.setPagingState(page.getExecutionInfo().getPagingState()), size.nextAfter(rows, bytes))
                 : completedFuture(true);
     }
 

@@ -30,7 +30,10 @@ public final class CassandraSchema {
     /** The replication of development keyspaces that a node creates itself. */
     private static final String SINGLE_REPLICA = "{'class': 'SimpleStrategy', 'replication_factor': 1}";
 
-    /** How far a node's clock may lag behind the clock of the process that creates the tables. */
+    /**
+     * How far a node's clock may lag behind the clock of the process that creates the tables. The recorded creation
+     * time is backdated by this much, so that no event appears older than the store.
+     */
     private static final Duration MAX_CLOCK_LAG = Duration.ofMinutes(5);
 
     private static final Duration SCHEMA_TIMEOUT = Duration.ofSeconds(30);
@@ -55,12 +58,14 @@ public final class CassandraSchema {
     }
 
     /**
-     * Runs the script, which leaves existing tables as they are. One server coordinates all schema changes, so that
-     * each sees the previous ones. Rows are written only after the other servers have had time to receive the tables.
+     * Creates the keyspace and any missing tables by running {@code schema.cql}. One server coordinates all schema
+     * changes, so that each sees the previous ones. Rows are written only after the other servers have had time to
+     * receive the tables.
      *
      * @return whether all running servers agreed on the schema within the driver's time limit
      */
-    static CompletableFuture<Boolean> create(CqlSession session, String keyspace, String replication) {
+    static CompletableFuture<Boolean> createAndCheckSchemaAgreement(
+            CqlSession session, String keyspace, String replication) {
         Map<Boolean, List<String>> byIsSchemaChange = splitStatements(renderScript(keyspace, replication)).stream()
                 .collect(Collectors.partitioningBy(cql -> cql.matches("(?s)(CREATE|ALTER) .*")));
         List<String> changes = byIsSchemaChange.getOrDefault(true, List.of());
@@ -114,7 +119,7 @@ public final class CassandraSchema {
                                 "Cassandra has no keyspace [" + settings.keyspace()
                                         + "] with Muster's tables; create them with: ./muster ctl schema --apply (--print shows them)"));
             }
-            return create(session, settings.keyspace(), SINGLE_REPLICA)
+            return createAndCheckSchemaAgreement(session, settings.keyspace(), SINGLE_REPLICA)
                     .thenCompose(created -> readIdentity(session, settings));
         });
     }

@@ -91,10 +91,10 @@ final class CassandraSession implements Extension {
     }
 
     /**
-     * Executes a conditional write whose condition must prevent it from being applied twice. If the coordinator fails,
-     * the driver retries on another server. That retry is rejected if the first attempt was applied, so a rejection
-     * proves that nothing was written only if no error in the result's execution info satisfies
-     * {@link CassandraFailures#mayHaveBeenWritten}.
+     * Executes a conditional write (a lightweight transaction) whose condition must prevent it from being applied
+     * twice. If the coordinator fails, the driver retries on another server. That retry is rejected if the first
+     * attempt was applied, so a rejection proves that nothing was written only if no error in the result's execution
+     * info satisfies {@link CassandraFailures#mayHaveBeenWritten}.
      *
      * @param description names the write in the {@link UnknownOutcomeException} with which the future fails if the
      *     write may have been applied
@@ -128,7 +128,8 @@ final class CassandraSession implements Extension {
     }
 
     private Optional<StoreFault> fault() {
-        return sessions.fault().map(description -> new StoreFault(StoreFault.Kind.UNAVAILABLE, description));
+        return sessions.describeCurrentFault()
+                .map(description -> new StoreFault(StoreFault.Kind.UNAVAILABLE, description));
     }
 
     private static final class Id extends AbstractExtensionId<CassandraSession> {

@@ -33,7 +33,10 @@ final class CassandraSessionManager {
     private final Executor executor;
     private final QuorumMonitor quorum;
 
-    /** Guarded by this, as is {@link #isClosed}. */
+    /**
+     * The current driver session, which may still be opening; null before the first use. Guarded by this, as is
+     * {@link #isClosed}.
+     */
     private @Nullable CompletableFuture<OpenSession> current;
 
     private boolean isClosed;
@@ -57,7 +60,7 @@ final class CassandraSessionManager {
         }
         CompletableFuture<OpenSession> session = current;
         if (session == null) {
-            scheduleCheck();
+            scheduleHealthCheck();
         }
         if (session == null || session.isCompletedExceptionally()) {
             session = DriverSessions.open(settings)
@@ -69,7 +72,7 @@ final class CassandraSessionManager {
     }
 
     /** Returns a description of the current fault, or empty if the store is usable. */
-    Optional<String> fault() {
+    Optional<String> describeCurrentFault() {
         CompletableFuture<OpenSession> session;
         synchronized (this) {
             session = current;
@@ -79,7 +82,7 @@ final class CassandraSessionManager {
             return Optional.ofNullable(opening);
         }
         return session.join().isAnyServerUp()
-                ? quorum.fault()
+                ? quorum.describeCurrentOutage()
                 : Optional.of(
                         "No Cassandra server responds at " + DriverSettings.contactPoints(settings.driver()) + ".");
     }
@@ -91,7 +94,7 @@ final class CassandraSessionManager {
             last = current;
         }
         if (last != null) {
-            CompletableFuture<?> unused = last.thenCompose(OpenSession::close);
+            CompletableFuture<?> unused = last.thenCompose(OpenSession::forceCloseIgnoringFailure);
         }
     }
 
@@ -101,7 +104,10 @@ final class CassandraSessionManager {
                 : String.valueOf(PluginFutures.unwrap(failure).getMessage());
     }
 
-    /** Runs in the background and only logs, because a node without permission to read the schema must still start. */
+    /**
+     * Logs a warning if the keyspace's replication settings are risky. The check runs in the background and never fails
+     * the session, because a node without permission to read the schema must still start.
+     */
     private OpenSession warnAboutReplication(OpenSession open) {
         CompletableFuture<?> unused = KeyspaceReplication.read(open.session(), settings.keyspace())
                 .thenAccept(found -> found.ifPresent(replication -> replication
@@ -110,33 +116,33 @@ final class CassandraSessionManager {
         return open;
     }
 
-    private void scheduleCheck() {
+    private void scheduleHealthCheck() {
         CompletableFuture<?> unused = new CompletableFuture<Boolean>()
                 .completeOnTimeout(true, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
-                .thenCompose(due -> isClosed() ? completedFuture(true) : checkHealth())
+                .thenCompose(due -> isClosed() ? completedFuture(true) : runPeriodicHealthCheck())
                 .whenComplete((checked, failure) -> {
                     if (!isClosed()) {
-                        scheduleCheck();
+                        scheduleHealthCheck();
                     }
                 });
     }
 
-    private CompletableFuture<Boolean> checkHealth() {
+    private CompletableFuture<Boolean> runPeriodicHealthCheck() {
         return completedFuture(true)
                 .thenComposeAsync(start -> getOrOpen(), executor)
-                .thenCompose(session -> quorum.check(session)
+                .thenCompose(session -> quorum.checkAndGetOutageDuration(session)
                         .thenComposeAsync(outage -> reconnectIfOutagePersists(session, outage), executor));
     }
 
     private CompletableFuture<Boolean> reconnectIfOutagePersists(OpenSession session, Duration outage) {
-        if (quorum.fault().isEmpty()) {
+        if (quorum.describeCurrentOutage().isEmpty()) {
             openingFault = null;
         }
         if (outage.compareTo(RECONNECT_BACKOFF) < 0
                 || System.nanoTime() - lastReconnectNanos < RECONNECT_BACKOFF.toNanos()) {
             return completedFuture(true);
         }
-        return reconnect(session).whenComplete((replaced, failure) -> {
+        return reconnectOrFail(session).whenComplete((replaced, failure) -> {
             lastReconnectNanos = System.nanoTime();
             recordOpenResult(failure);
         });
@@ -146,7 +152,7 @@ final class CassandraSessionManager {
      * Opens a replacement session. It never creates tables, because they would be empty while the active entities still
      * have state.
      */
-    private CompletableFuture<Boolean> reconnect(OpenSession oldSession) {
+    private CompletableFuture<Boolean> reconnectOrFail(OpenSession oldSession) {
         CassandraSettings existing = new CassandraSettings(
                 settings.keyspace(),
                 CassandraSettings.Schema.REQUIRED,
@@ -157,7 +163,7 @@ final class CassandraSessionManager {
                     .storeIdentity()
                     .identity()
                     .equals(oldSession.storeIdentity().identity())) {
-                CompletableFuture<?> unused = newSession.close();
+                CompletableFuture<?> unused = newSession.forceCloseIgnoringFailure();
                 return failedFuture(new IllegalStateException("The keyspace [" + settings.keyspace() + "] at "
                         + DriverSettings.contactPoints(settings.driver())
                         + " is not the store that this node started with (identity "
@@ -165,16 +171,20 @@ final class CassandraSessionManager {
                         + oldSession.storeIdentity().identity()
                         + "). Correct the addresses, or restart all nodes to use it."));
             }
-            // If the outage has ended by itself, replacing the old session would abort its requests needlessly.
-            return quorum.check(oldSession).thenCompose(outage -> {
-                OpenSession unneeded = quorum.fault().isPresent() && replaceWith(newSession) ? oldSession : newSession;
-                CompletableFuture<?> unused = unneeded.close();
+            // Check the old session once more. If the outage has ended by itself, replacing that session would abort
+            // its requests needlessly.
+            return quorum.checkAndGetOutageDuration(oldSession).thenCompose(outage -> {
+                OpenSession unneeded =
+                        quorum.describeCurrentOutage().isPresent() && tryReplaceCurrentSession(newSession)
+                                ? oldSession
+                                : newSession;
+                CompletableFuture<?> unused = unneeded.forceCloseIgnoringFailure();
                 return completedFuture(true);
             });
         });
     }
 
-    private synchronized boolean replaceWith(OpenSession newSession) {
+    private synchronized boolean tryReplaceCurrentSession(OpenSession newSession) {
         if (isClosed) {
             return false;
         }

@@ -48,8 +48,9 @@ public final class CassandraSnapshotStore extends SnapshotStore {
     private static final String DELETE = "DELETE FROM ${keyspace}.snapshot USING TIMESTAMP ?" + WHERE_RANGE;
 
     /**
-     * How far ahead of this node's clock each successive save attempt sets its write time. The offsets are guesses,
-     * because the write time of a tombstone cannot be read.
+     * How far ahead of this node's clock each successive attempt to save a snapshot sets its Cassandra write time, in
+     * order to override an earlier row or deletion that hides it. The offsets are guesses, because the write time of a
+     * deletion cannot be read.
      */
     private static final List<Duration> SAVE_TIMESTAMP_OFFSETS = List.of(
             Duration.ZERO, Duration.ofMinutes(1), Duration.ofDays(1), Duration.ofDays(30), Duration.ofDays(36_500));
@@ -65,7 +66,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
 
     @Override
     public Future<Optional<SelectedSnapshot>> doLoadAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return PluginFutures.toScala(session.bind(SELECT_SNAPSHOTS, rangeValues(persistenceId, criteria))
+        return PluginFutures.toScala(session.bind(SELECT_SNAPSHOTS, bindValuesForSequenceRange(persistenceId, criteria))
                 .thenCompose(query -> session.executeLargeRead(query.setPageSize(1)))
                 .thenComposeAsync(newest -> findNewestMatch(newest, persistenceId, criteria), session.executor()));
     }
@@ -77,10 +78,10 @@ public final class CassandraSnapshotStore extends SnapshotStore {
                 new ArrayList<>(List.of(metadata.persistenceId(), metadata.sequenceNr(), metadata.timestamp()));
         SerializedColumns.appendTo(values, SerializedValue.serialize(serialization, snapshot));
         SerializedColumns.appendTo(values, SerializedValue.serializeMetadata(serialization, metadata.metadata()));
-        return PluginFutures.toScalaVoid(save(metadata, values, 0, 0));
+        return PluginFutures.toScalaVoid(saveAndVerifyOrFail(metadata, values, 0, 0));
     }
 
-    private CompletableFuture<Boolean> save(
+    private CompletableFuture<Boolean> saveAndVerifyOrFail(
             SnapshotMetadata metadata, List<@Nullable Object> columns, int attempt, long hiddenByMicros) {
         if (attempt == SAVE_TIMESTAMP_OFFSETS.size()) {
             return CompletableFuture.failedFuture(new IllegalStateException("Failed to save snapshot "
@@ -99,7 +100,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
                     long written = visible == null ? 0 : visible.getLong("written");
                     return written == writeTimeMicros
                             ? completedFuture(true)
-                            : save(metadata, columns, attempt + 1, written);
+                            : saveAndVerifyOrFail(metadata, columns, attempt + 1, written);
                 });
     }
 
@@ -107,7 +108,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
     @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public Future<@Nullable Void> doDeleteAsync(SnapshotMetadata metadata) {
         long time = metadata.timestamp();
-        return PluginFutures.toScalaVoid(delete(
+        return PluginFutures.toScalaVoid(deleteMatchingOrFail(
                 metadata.persistenceId(),
                 time == 0
                         ? new SnapshotSelectionCriteria(metadata.sequenceNr(), Long.MAX_VALUE, metadata.sequenceNr(), 0)
@@ -117,7 +118,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
     @Override
     @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public Future<@Nullable Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return PluginFutures.toScalaVoid(delete(persistenceId, criteria));
+        return PluginFutures.toScalaVoid(deleteMatchingOrFail(persistenceId, criteria));
     }
 
     /**
@@ -138,36 +139,40 @@ public final class CassandraSnapshotStore extends SnapshotStore {
                 : completedFuture(Optional.empty());
     }
 
-    private CompletableFuture<Boolean> delete(String persistenceId, SnapshotSelectionCriteria criteria) {
+    private CompletableFuture<Boolean> deleteMatchingOrFail(String persistenceId, SnapshotSelectionCriteria criteria) {
         if (hasNoTimeBounds(criteria)
                 && criteria.minSequenceNr() <= 0
-                && Erasure.endsGeneration(criteria.maxSequenceNr())) {
-            return deleteRange(persistenceId, 0, criteria.maxSequenceNr(), Erasure.TIMESTAMP_MICROS);
+                && Erasure.isErasureBoundary(criteria.maxSequenceNr())) {
+            return deleteRangeOrFail(persistenceId, 0, criteria.maxSequenceNr(), Erasure.TIMESTAMP_MICROS);
         }
-        return session.execute(SELECT_WRITE_TIMES, rangeValues(persistenceId, criteria))
-                .thenCompose(page -> deleteMatchingRows(page, persistenceId, criteria));
+        return session.execute(SELECT_WRITE_TIMES, bindValuesForSequenceRange(persistenceId, criteria))
+                .thenCompose(page -> deleteMatchingRowsOrFail(page, persistenceId, criteria));
     }
 
-    private CompletableFuture<Boolean> deleteMatchingRows(
+    private CompletableFuture<Boolean> deleteMatchingRowsOrFail(
             AsyncResultSet page, String persistenceId, SnapshotSelectionCriteria criteria) {
         CompletableFuture<Boolean> deleted = completedFuture(true);
         for (Row row : page.currentPage()) {
             if (matchesTimeBounds(row, criteria)) {
                 long sequenceNr = row.getLong("sequence_nr");
                 long written = row.getLong("written");
-                // Tombstones with the same lower bound replace each other instead of piling up.
+                // Delete from the start of the requested range if possible, not just this row: Cassandra range
+                // tombstones with the same lower bound replace each other instead of piling up.
                 long fromSequenceNr = hasNoTimeBounds(criteria) ? criteria.minSequenceNr() : sequenceNr;
-                deleted =
-                        deleted.thenCompose(before -> deleteRange(persistenceId, fromSequenceNr, sequenceNr, written));
+                deleted = deleted.thenCompose(
+                        before -> deleteRangeOrFail(persistenceId, fromSequenceNr, sequenceNr, written));
             }
         }
         return deleted.thenCompose(all -> page.hasMorePages()
-                ? page.fetchNextPage().thenCompose(next -> deleteMatchingRows(next, persistenceId, criteria))
+                ? page.fetchNextPage().thenCompose(next -> deleteMatchingRowsOrFail(next, persistenceId, criteria))
                 : completedFuture(true));
     }
 
-    /** Writes a range tombstone, which also covers rows with exactly the same write time. */
-    private CompletableFuture<Boolean> deleteRange(
+    /**
+     * Deletes the snapshots in an inclusive range of sequence numbers that were written at or before
+     * {@code writeTimeMicros}. Completes with true or fails.
+     */
+    private CompletableFuture<Boolean> deleteRangeOrFail(
             String persistenceId, long fromSequenceNr, long toSequenceNr, long writeTimeMicros) {
         return session.execute(DELETE, writeTimeMicros, persistenceId, fromSequenceNr, toSequenceNr)
                 .thenApply(AsyncResultSet::wasApplied);
@@ -187,7 +192,7 @@ public final class CassandraSnapshotStore extends SnapshotStore {
         return SelectedSnapshot.create(userMetadata == null ? metadata : metadata.withMetadata(userMetadata), snapshot);
     }
 
-    private static Object[] rangeValues(String persistenceId, SnapshotSelectionCriteria criteria) {
+    private static Object[] bindValuesForSequenceRange(String persistenceId, SnapshotSelectionCriteria criteria) {
         return new Object[] {persistenceId, criteria.minSequenceNr(), criteria.maxSequenceNr()};
     }
 

@@ -39,7 +39,7 @@ public final class CassandraStateStore extends StateStorePlugin {
     private static final String WRITE = "UPDATE ${keyspace}.state SET owner_epoch = ?, revision = ?, timestamp = ?,"
             + " serializer_id = ?, serializer_manifest = ?, payload = ?" + IF_VERSION_MATCHES;
 
-    /** How often a write with an unknown outcome is retried. */
+    /** The maximum number of retries of a write whose outcome is unknown. */
     private static final int MAX_RETRIES = 2;
 
     private final CassandraSession session;
@@ -102,7 +102,8 @@ public final class CassandraStateStore extends StateStorePlugin {
 
     @Override
     protected CompletableFuture<Boolean> write(String persistenceId, long revision, SerializedValue state) {
-        return write(persistenceId, new Version(heldEpochs.epochOf(persistenceId), revision), state, MAX_RETRIES)
+        return writeWithRetriesOrFail(
+                        persistenceId, new Version(heldEpochs.epochOf(persistenceId), revision), state, MAX_RETRIES)
                 .thenApply(written -> {
                     heldEpochs.confirmRevision(persistenceId, revision);
                     return written;
@@ -110,30 +111,30 @@ public final class CassandraStateStore extends StateStorePlugin {
     }
 
     /**
-     * Retries a write whose outcome is unknown. The revision check prevents it from being applied twice, and a rejected
-     * retry shows whether the first attempt was applied.
+     * Writes a state, and retries if the outcome is unknown. The revision check prevents the write from being applied
+     * twice, and a rejected retry shows whether the first attempt was applied. Completes with true or fails.
      */
-    private CompletableFuture<Boolean> write(
+    private CompletableFuture<Boolean> writeWithRetriesOrFail(
             String persistenceId, Version after, SerializedValue state, int retriesLeft) {
         List<@Nullable Object> values = new ArrayList<>(after.toBindValues());
         values.add(System.currentTimeMillis());
         SerializedColumns.appendTo(values, state);
         long confirmed = heldEpochs.confirmedRevision(persistenceId);
         return compareAndSet(WRITE, persistenceId, new Version(after.epoch(), after.revision() - 1), values)
-                .thenCompose(result -> interpretWriteResult(persistenceId, after, confirmed, result, retriesLeft))
+                .thenCompose(result -> failUnlessWriteApplied(persistenceId, after, confirmed, result, retriesLeft))
                 .exceptionallyCompose(failure -> {
                     if (retriesLeft == 0
                             || !(PluginFutures.unwrap(failure) instanceof UnknownOutcomeException unknownOutcome)) {
                         return failedFuture(failure);
                     }
                     metrics.countUnclear();
-                    return write(persistenceId, after, state, retriesLeft - 1)
+                    return writeWithRetriesOrFail(persistenceId, after, state, retriesLeft - 1)
                             .exceptionallyCompose(retryFailure -> failedFuture(
                                     CassandraFailures.chooseFailureAfterRetry(unknownOutcome, retryFailure)));
                 });
     }
 
-    private static CompletableFuture<Boolean> interpretWriteResult(
+    private static CompletableFuture<Boolean> failUnlessWriteApplied(
             String persistenceId, Version attempted, long confirmedRevision, AsyncResultSet result, int retriesLeft) {
         if (result.wasApplied()) {
             return completedFuture(true);
@@ -150,12 +151,13 @@ public final class CassandraStateStore extends StateStorePlugin {
             return completedFuture(true);
         }
         if (isRetry && stored.revision() >= attempted.revision()) {
-            // The new owner may have read this state and continued from it, or may have written its own state under
-            // this revision.
+            // Another node has taken over the entity, and it is unknown whether the first attempt was applied: that
+            // node may have read this state and continued from it, or may have written its own state under the same
+            // revision.
             return failedFuture(new UnknownOutcomeException(
-                    "a state of [" + persistenceId + "]", toRejection(persistenceId, attempted, stored)));
+                    "a state of [" + persistenceId + "]", toRejectionException(persistenceId, attempted, stored)));
         }
-        return failedFuture(toRejection(persistenceId, attempted, stored));
+        return failedFuture(toRejectionException(persistenceId, attempted, stored));
     }
 
     private CompletableFuture<AsyncResultSet> compareAndSet(
@@ -167,7 +169,7 @@ public final class CassandraStateStore extends StateStorePlugin {
                 .thenCompose(write -> session.executeConditional(write, "a state of [" + persistenceId + "]"));
     }
 
-    private static RuntimeException toRejection(String persistenceId, Version attempted, Version stored) {
+    private static RuntimeException toRejectionException(String persistenceId, Version attempted, Version stored) {
         return stored.epoch() == attempted.epoch()
                 ? new RevisionConflictException(persistenceId, attempted.revision(), stored.revision())
                 : new FencedException(persistenceId, attempted.epoch(), stored.epoch());

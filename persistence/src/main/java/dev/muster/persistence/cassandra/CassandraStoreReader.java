@@ -39,7 +39,10 @@ public final class CassandraStoreReader extends StoreReader {
             "SELECT persistence_id FROM ${keyspace}.state WHERE token(persistence_id) > token(?) LIMIT 1000";
     private static final String EVENT_LOG_KEY = "muster.persistence.cassandra.journal.event-log";
 
-    /** A page ends after the first write that reaches this many events or exceeds the time limit below. */
+    /**
+     * The number of events at which a page of results ends. A page never splits an atomic write, and it ends earlier
+     * once {@link #PAGE_TIME_LIMIT} has elapsed.
+     */
     private static final int PAGE_EVENTS = 100;
 
     private static final Duration PAGE_TIME_LIMIT = Duration.ofSeconds(3);
@@ -92,7 +95,10 @@ public final class CassandraStoreReader extends StoreReader {
                 .map(newest -> CassandraSnapshotStore.toSelectedSnapshot(serialization, persistenceId, newest));
     }
 
-    /** Also queries the rows, because unfenced writes add events without updating the partition head. */
+    /**
+     * Returns the highest sequence number of an id. It queries the event rows as well as the number recorded in the
+     * partition's static columns, because writes that skip the ownership check do not update those columns.
+     */
     @Override
     public long readHighestSequenceNr(String persistenceId) {
         Tail last = await(openLog(persistenceId).findLastPartition(1));
@@ -110,7 +116,7 @@ public final class CassandraStoreReader extends StoreReader {
         long from = Math.max(fromSequenceNr, last.head().deletedTo() + 1);
         CassandraReplay replay =
                 new CassandraReplay(session, serialization, persistenceId, Long.MAX_VALUE, withDeadline(consumer));
-        await(replay.replayUpToTail(log, last, from, toSequenceNr));
+        await(replay.replayUpToTailOrFail(log, last, from, toSequenceNr));
     }
 
     private FencedLog openLog(String persistenceId) {
@@ -125,8 +131,8 @@ public final class CassandraStoreReader extends StoreReader {
     }
 
     /**
-     * Waits for the current second to end. Never starts in the future, because that would close seconds that writers
-     * still need.
+     * Returns the next page of events, waiting for the current second to end if necessary. An offset in the future
+     * yields an empty page, because reading a second of the event index closes it to writers.
      */
     @Override
     public EventPage readEvents(String entityType, EventOffset after) {
@@ -147,7 +153,7 @@ public final class CassandraStoreReader extends StoreReader {
         List<EntityEvent<Object>> events = new ArrayList<>();
         long next = start.second();
         while (next <= currentSecond) {
-            SecondsPage found = await(follower.nextSeconds(next));
+            SecondsPage found = await(follower.nextReadableSeconds(next));
             for (long second : found.nonEmpty()) {
                 for (IndexEntry entry : await(log.loadIndexEntries(entityType, second, Slices.ALL))) {
                     if (isAfter(entry, start)) {
@@ -177,7 +183,10 @@ public final class CassandraStoreReader extends StoreReader {
         return persistenceId.equals(start.persistenceId()) && sequenceNr <= start.sequenceNr();
     }
 
-    /** Needed because the start offset may point into the middle of an atomic write. */
+    /**
+     * Removes the events at or before the start offset. They can occur because the offset may point into the middle of
+     * an atomic write, which is loaded as a whole.
+     */
     private static List<EntityEvent<Object>> dropAlreadyDelivered(
             CassandraOffset start, List<EntityEvent<Object>> events) {
         return events.stream()

@@ -62,7 +62,10 @@ public final class CassandraWitness implements Witness {
         return text == null ? "" : text;
     }
 
-    /** A keyspace created by an earlier release has no {@code cluster_record} table. */
+    /**
+     * Turns the error for a missing {@code cluster_record} table, which keyspaces of earlier releases lack, into one
+     * warning and {@link ClusterRecord#UNKEPT}. Any other failure is passed on.
+     */
     private CompletableFuture<ClusterRecord> handleMissingTable(Throwable failure) {
         Throwable cause = PluginFutures.unwrap(failure);
         if (!(cause instanceof InvalidQueryException)) {

@@ -56,8 +56,8 @@ public final class DriverSessions {
     }
 
     /**
-     * The driver sends no requests to other data centers, so a wrong name would otherwise show up only as "no node was
-     * available".
+     * Fails if the configured local data center does not exist. The driver sends no requests to other data centers, so
+     * a wrong name would otherwise show up only as "no node was available".
      */
     private static CompletableFuture<CqlSession> requireDatacenter(CqlSession session, Config driver) {
         String local = driver.getString(DriverSettings.DATACENTER);

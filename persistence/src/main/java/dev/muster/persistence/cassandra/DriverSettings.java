@@ -56,10 +56,12 @@ public final class DriverSettings {
             // The driver mistakes it for the start of the next frame and closes the connection, which fails every
             // request on it.
             Map.entry("advanced.protocol.version", "V4"),
-            // Otherwise a prepare waits for the slowest server. The other servers prepare a statement on first use.
+            // Prepare each statement on one server only; otherwise preparing waits for the slowest server. The other
+            // servers prepare it on first use.
             Map.entry("advanced.prepared-statements.prepare-on-all-nodes", "false"),
             Map.entry(RETRY_POLICY, FailoverRetryPolicy.class.getName()),
-            // A healthy coordinator may be waiting for a frozen replica, which another coordinator may not choose.
+            // Send a slow request to a second server as well (speculative execution). The first coordinator may be
+            // waiting for an unresponsive replica, which the second may not choose.
             Map.entry(SPECULATION_PREFIX + "class", "ConstantSpeculativeExecutionPolicy"),
             Map.entry(SPECULATION_PREFIX + "max-executions", "2"),
             Map.entry(SPECULATION_PREFIX + "delay", "500ms"));
@@ -89,17 +91,17 @@ public final class DriverSettings {
                     + " must be the name of this node's data center, as shown by nodetool status, was empty");
         }
         requireOneOf(driver, REQUEST_PREFIX + "consistency", QUORUM_LEVELS);
-        requireOneOf(withReadsProfile(driver), requestKeyPrefix(READS_PROFILE) + "consistency", QUORUM_LEVELS);
+        requireOneOf(withLargeReadsProfile(driver), requestKeyPrefix(READS_PROFILE) + "consistency", QUORUM_LEVELS);
         requireOneOf(driver, REQUEST_PREFIX + "serial-consistency", SERIAL_LEVELS);
         requireTimeout(driver, REQUEST_PREFIX + "timeout", 3_500);
-        requireTimeout(withReadsProfile(driver), requestKeyPrefix(READS_PROFILE) + "timeout", 60_000);
+        requireTimeout(withLargeReadsProfile(driver), requestKeyPrefix(READS_PROFILE) + "timeout", 60_000);
     }
 
     private static String requestKeyPrefix(String profile) {
         return "profiles." + profile + ".basic.request.";
     }
 
-    private static Config withReadsProfile(Config driver) {
+    private static Config withLargeReadsProfile(Config driver) {
         String reads = "profiles." + READS_PROFILE;
         Config all = driver.getConfig("profiles." + PROFILE);
         return driver.withValue(
@@ -132,7 +134,7 @@ public final class DriverSettings {
      * localhost if no contact point can be resolved.
      */
     static Config effectiveConfig(Config driver) {
-        Config settings = withReadsProfile(driver);
+        Config settings = withLargeReadsProfile(driver);
         for (Map.Entry<String, String> musterDefault : MUSTER_DEFAULTS.entrySet()) {
             String key = musterDefault.getKey();
             if (!driver.hasPath(key)
@@ -163,8 +165,11 @@ public final class DriverSettings {
                 .getString(DefaultDriverOption.REQUEST_SERIAL_CONSISTENCY));
     }
 
-    /** Returns the weakest plain consistency level that needs all the replicas a conditional write needs. */
-    static ConsistencyLevel writeQuorum(Config driver) {
+    /**
+     * Returns the weakest non-serial consistency level at which a successful read proves that enough replicas are
+     * available for a conditional write.
+     */
+    static ConsistencyLevel consistencyForQuorumProbe(Config driver) {
         ConsistencyLevel commit = DefaultConsistencyLevel.valueOf(driver.getString(REQUEST_PREFIX + "consistency"));
         boolean isPaxosGlobal =
                 driver.getString(REQUEST_PREFIX + "serial-consistency").equals("SERIAL");

@@ -30,7 +30,7 @@ public record DriverVariables(Config values, SortedMap<String, String> keysByNam
 
     /** Returns whether any variable has the driver's prefix. */
     public static boolean hasDriverVariables(Map<String, String> environment) {
-        return environment.keySet().stream().anyMatch(DriverVariables::hasPrefix);
+        return environment.keySet().stream().anyMatch(DriverVariables::hasDriverPrefix);
     }
 
     /**
@@ -63,7 +63,7 @@ public record DriverVariables(Config values, SortedMap<String, String> keysByNam
                         Integer.parseInt(element.group(2)), variable.getValue().strip());
                 value = List.copyOf(elements.values());
             } else {
-                if (hasPrefix(name)) {
+                if (hasDriverPrefix(name)) {
                     unknownNames.add(name);
                 }
                 continue;
@@ -85,7 +85,7 @@ public record DriverVariables(Config values, SortedMap<String, String> keysByNam
         return key.endsWith("password") ? text.replaceAll("[\\r\\n]+$", "") : text.strip();
     }
 
-    private static boolean hasPrefix(String name) {
+    private static boolean hasDriverPrefix(String name) {
         return normalizeName(name).startsWith(PREFIX);
     }
 

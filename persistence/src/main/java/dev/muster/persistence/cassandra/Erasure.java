@@ -6,21 +6,24 @@ package dev.muster.persistence.cassandra;
  */
 final class Erasure {
     /**
-     * The write time of tombstones over sequence numbers that are never used again: the end of the year 9999, in
-     * microseconds. It is later than the write time of any row, whichever clock that came from.
+     * The Cassandra write time for deleting rows whose sequence numbers are never used again: the end of the year 9999,
+     * in microseconds. It is later than the write time of any row, so the deletion wins whichever clock wrote the row.
      */
     static final long TIMESTAMP_MICROS = 253_402_300_799_000_000L;
 
     /**
-     * An erased entity continues from the next multiple of this sequence number. Must equal
-     * {@code EntityGenerations.GENERATION_SPACING} in the sharding module.
+     * When an entity is erased, its sequence number jumps to the next multiple of this value, and later events continue
+     * from there. Must equal {@code EntityGenerations.GENERATION_SPACING} in the sharding module.
      */
     static final long GENERATION_SPAN = 1 << 20;
 
     private Erasure() {}
 
-    /** Returns whether a deletion up to this sequence number is an erasure, which ends a generation. */
-    static boolean endsGeneration(long sequenceNr) {
+    /**
+     * Returns whether a deletion up to this sequence number erases the entity's whole history, which is marked by a
+     * positive multiple of {@link #GENERATION_SPAN}.
+     */
+    static boolean isErasureBoundary(long sequenceNr) {
         return sequenceNr > 0 && sequenceNr % GENERATION_SPAN == 0;
     }
 }

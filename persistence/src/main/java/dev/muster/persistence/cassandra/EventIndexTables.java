@@ -20,16 +20,25 @@ import java.util.stream.IntStream;
  * have entries, and {@code news_closed} the last closed second of each entity type. Thread safe.
  */
 final class EventIndexTables implements EventIndex {
-    /** The entries of one second are spread over 16 partitions, each with a group of slices. */
+    /**
+     * How many of the 1024 slices (hash buckets of persistence ids) share a Cassandra partition. The index entries of
+     * one second are thereby spread over 16 partitions.
+     */
     private static final int SLICES_PER_GROUP = 64;
 
     private static final int SECONDS_PER_DAY = 86_400;
     private static final long MICROS_PER_SECOND = 1_000_000;
 
-    /** Cassandra reads the partitions of an {@code IN} in parallel only if the limit fits into one page. */
+    /**
+     * The row limit of an index query. Cassandra reads the partitions of an {@code IN} in parallel only if the limit
+     * fits into one page.
+     */
     private static final int MAX_ROWS = 1000;
 
-    /** A write is normally indexed under its own second, or slightly later if that second was already closed. */
+    /**
+     * How many seconds after a write's own time to search for its index entry. The entry is normally in the bucket of
+     * that second, or in a slightly later one if a reader had already closed that bucket.
+     */
     private static final int MAX_LISTING_DELAY_SECONDS = 2;
 
     private static final String ADD_SECOND =
@@ -40,8 +49,8 @@ final class EventIndexTables implements EventIndex {
     private static final String SELECT_CLOSED = "SELECT second FROM ${keyspace}.news_closed WHERE entity_type = ?";
 
     /**
-     * The closed second doubles as the write timestamp. The highest timestamp wins, so no reader can reopen a second
-     * that another has closed.
+     * Records the last second whose index bucket readers have closed to new entries. That second doubles as the
+     * Cassandra write timestamp. The highest timestamp wins, so the stored value never decreases.
      */
     private static final String CLOSE =
             "UPDATE ${keyspace}.news_closed USING TIMESTAMP ? SET second = ? WHERE entity_type = ?";
@@ -57,7 +66,10 @@ final class EventIndexTables implements EventIndex {
 
     private final CassandraSession session;
 
-    /** For each type, the second that this node has most recently added to {@code news_second}. */
+    /**
+     * For each entity type, the second that this node most recently recorded as having index entries. It saves
+     * repeating that insert for every write.
+     */
     private final Map<String, Long> addedSeconds = new ConcurrentHashMap<>();
 
     EventIndexTables(CassandraSession session) {
@@ -65,21 +77,23 @@ final class EventIndexTables implements EventIndex {
     }
 
     @Override
-    public CompletableFuture<Boolean> add(IndexEntry entry) {
+    public CompletableFuture<Boolean> addOrFail(IndexEntry entry) {
         String id = entry.persistenceId();
         return session.execute(
                         ADD_ENTRY,
-                        entry.type(),
+                        entry.entityType(),
                         entry.second(),
                         sliceGroupOf(id),
                         id,
                         entry.firstSequenceNr(),
                         entry.lastSequenceNr(),
                         entry.cellTimestamp())
-                .thenCombine(addSecond(entry.type(), entry.second()), (entryAdded, secondAdded) -> true);
+                .thenCombine(
+                        markSecondNonEmptyOrFail(entry.entityType(), entry.second()),
+                        (entryAdded, secondAdded) -> true);
     }
 
-    private CompletableFuture<Boolean> addSecond(String type, long second) {
+    private CompletableFuture<Boolean> markSecondNonEmptyOrFail(String type, long second) {
         if (addedSeconds.getOrDefault(type, 0L) == second) {
             return completedFuture(true);
         }
@@ -90,7 +104,10 @@ final class EventIndexTables implements EventIndex {
                 });
     }
 
-    /** Defaults to the second before the tables were created, because nothing can have been stored earlier. */
+    /**
+     * Returns the last second whose index bucket is closed to new entries. Defaults to the second before the tables
+     * were created, because nothing can have been stored earlier.
+     */
     @Override
     public CompletableFuture<Long> readLastClosedSecond(String type) {
         return session.execute(SELECT_CLOSED, type).thenCombine(session.storeIdentity(), (rows, store) -> {
@@ -100,7 +117,7 @@ final class EventIndexTables implements EventIndex {
     }
 
     @Override
-    public CompletableFuture<Boolean> closeUpTo(String type, long second) {
+    public CompletableFuture<Boolean> closeSecondsUpToOrFail(String type, long second) {
         return session.execute(CLOSE, second * MICROS_PER_SECOND, second, type).thenApply(AsyncResultSet::wasApplied);
     }
 
@@ -115,8 +132,8 @@ final class EventIndexTables implements EventIndex {
     }
 
     /**
-     * Returns the entries of a closed second, in order. This takes one request unless the second has at least
-     * {@link #MAX_ROWS} entries.
+     * Returns the sorted index entries of one second, whose bucket must already be closed to new entries. This takes
+     * one request unless there are at least {@link #MAX_ROWS} entries.
      */
     CompletableFuture<List<IndexEntry>> readEntries(String type, long second, Slices slices) {
         List<Integer> groups = IntStream.rangeClosed(
@@ -124,8 +141,8 @@ final class EventIndexTables implements EventIndex {
                 .boxed()
                 .toList();
         return queryAllRows(ENTRIES_OF_GROUPS, type, second, groups)
-                .thenCompose(
-                        rows -> rows.size() < MAX_ROWS ? completedFuture(rows) : queryEachGroup(type, second, groups))
+                .thenCompose(rows ->
+                        rows.size() < MAX_ROWS ? completedFuture(rows) : queryEachSliceGroup(type, second, groups))
                 .thenApply(rows -> rows.stream()
                         .map(row -> parseEntry(row, second))
                         .filter(entry -> isInSlices(slices, entry))
@@ -133,7 +150,7 @@ final class EventIndexTables implements EventIndex {
                         .toList());
     }
 
-    private CompletableFuture<List<Row>> queryEachGroup(String type, long second, List<Integer> groups) {
+    private CompletableFuture<List<Row>> queryEachSliceGroup(String type, long second, List<Integer> groups) {
         CompletableFuture<List<Row>> all = completedFuture(new ArrayList<>());
         for (int group : groups) {
             all = all.thenCompose(collected -> queryAllRows(ENTRIES_OF_GROUP, type, second, group)
@@ -146,7 +163,7 @@ final class EventIndexTables implements EventIndex {
     }
 
     /** Returns whether recovery added this entry for a write that is also indexed under an earlier second. */
-    CompletableFuture<Boolean> isDuplicate(IndexEntry entry) {
+    CompletableFuture<Boolean> isAlsoIndexedUnderEarlierSecond(IndexEntry entry) {
         CompletableFuture<Boolean> isListed = completedFuture(false);
         OptionalLong original = entry.originalSecond();
         if (original.isPresent()) {
@@ -160,7 +177,7 @@ final class EventIndexTables implements EventIndex {
 
     private CompletableFuture<Boolean> isIndexedUnder(long second, IndexEntry entry) {
         String id = entry.persistenceId();
-        return queryAllRows(ENTRY_OF_ENTITY, entry.type(), second, sliceGroupOf(id), id, entry.firstSequenceNr())
+        return queryAllRows(ENTRY_OF_ENTITY, entry.entityType(), second, sliceGroupOf(id), id, entry.firstSequenceNr())
                 .thenApply(rows ->
                         !rows.isEmpty() && parseEntry(rows.get(0), second).lastSequenceNr() >= entry.lastSequenceNr());
     }

@@ -34,7 +34,10 @@ import java.util.function.UnaryOperator;
  * neither has opened yet. The first to update its head wins, and the other is rejected. ADR 13 has the full argument.
  */
 final class FencedLog {
-    /** How often an update is retried. All attempts together must take less than the circuit breaker's call timeout. */
+    /**
+     * The maximum number of retries of a conditional update. All attempts together must take less than the circuit
+     * breaker's call timeout.
+     */
     private static final int MAX_RETRIES = 2;
 
     /** Determines when the fence is checked. */
@@ -56,10 +59,10 @@ final class FencedLog {
     private final Predicate<LostWritesException> reportLoss;
     private final GenerationSearch generations;
     private CompletableFuture<?> lastOperation = completedFuture(true);
-    /** Updated by only one operation at a time. */
+    /** The cached state of the last partition. It is updated by only one operation at a time. */
     private volatile Tail tail = Tail.NEW;
 
-    /** Creates a log for reading, which has no losses to report. */
+    /** Creates a log that is used only for reading, and therefore needs no callback for reporting lost writes. */
     FencedLog(
             String persistenceId,
             PartitionStore partitions,
@@ -80,7 +83,7 @@ final class FencedLog {
      * Creates a log for writing.
      *
      * @param eventsPerPartition the number of sequence numbers after which a new partition starts
-     * @param generationSpan see {@link Erasure#GENERATION_SPAN}
+     * @param generationSpan erasing an entity advances its sequence number to a multiple of this value
      * @param onUnknownOutcome called before a write with an unknown outcome is retried
      * @param reportLoss reports lost writes, and returns whether the operator has accepted their loss
      */
@@ -104,13 +107,16 @@ final class FencedLog {
                 generationSpan);
     }
 
-    /** Returns whether each write compares the head. Only then does a missing event prove a loss. */
+    /**
+     * Returns whether every write checks that this journal still owns the persistence id. Only then does a missing
+     * sequence number prove that the store has lost an event.
+     */
     boolean isEveryWriteFenced() {
         return fencingMode == FencingMode.EVERY_WRITE;
     }
 
     /** Returns this journal's cached view of the last partition. */
-    Tail tail() {
+    Tail cachedLastPartition() {
         return tail;
     }
 
@@ -122,7 +128,7 @@ final class FencedLog {
      */
     CompletableFuture<Long> acquireFence(long fromSequenceNr) {
         return runSequentially(() -> findPartition(fromSequenceNr)
-                .thenCompose(this::skipErasedGenerations)
+                .thenCompose(this::skipPartitionsOfErasedHistory)
                 .thenCompose(start -> acquireFenceFrom(start.partitionNr(), start.head(), Head.NONE))
                 .thenApply(acquired -> {
                     tail = acquired;
@@ -130,16 +136,20 @@ final class FencedLog {
                 }));
     }
 
-    /** Stores consecutive events atomically. */
-    CompletableFuture<Boolean> write(List<SerializedEvent> events) {
-        return write(events, epoch -> completedFuture(true));
+    /**
+     * Stores consecutive events atomically. Completes with true, or fails if the write is rejected or its outcome is
+     * unknown.
+     */
+    CompletableFuture<Boolean> writeOrFail(List<SerializedEvent> events) {
+        return writeOrFail(events, epoch -> completedFuture(true));
     }
 
     /**
      * Stores consecutive events atomically once {@code beforeWrite} has completed. That callback receives the epoch of
      * the write, and no other operation runs between it and the write.
      */
-    CompletableFuture<Boolean> write(List<SerializedEvent> events, LongFunction<CompletableFuture<?>> beforeWrite) {
+    CompletableFuture<Boolean> writeOrFail(
+            List<SerializedEvent> events, LongFunction<CompletableFuture<?>> beforeWrite) {
         return runSequentially(() -> {
             long first = events.get(0).sequenceNr();
             if (first <= tail.highestSequenceNr()) {
@@ -148,17 +158,20 @@ final class FencedLog {
                         + tail.highestSequenceNr() + ", so two instances of the entity are writing."));
             }
             if (skipsSequenceNumbers(events.get(0))) {
-                LostWritesException loss =
-                        LostWritesException.ofHole(persistenceId, tail.highestSequenceNr() + 1, first - 1);
+                LostWritesException loss = LostWritesException.ofMissingSequenceNumbers(
+                        persistenceId, tail.highestSequenceNr() + 1, first - 1);
                 if (!reportLoss.test(loss)) {
                     return failedFuture(loss);
                 }
             }
-            return beforeWrite.apply(tail.head().epoch()).thenCompose(ready -> append(events));
+            return beforeWrite.apply(tail.head().epoch()).thenCompose(ready -> appendOrFail(events));
         });
     }
 
-    /** An entity skips numbers only if it has recovered from a snapshot of events that the journal has lost. */
+    /**
+     * Returns whether an entity's write would leave a gap after the highest stored sequence number. That happens only
+     * if the entity has recovered from a snapshot of events that the journal has lost.
+     */
     private boolean skipsSequenceNumbers(SerializedEvent first) {
         return isEveryWriteFenced()
                 && tail.head().epoch() > 0
@@ -168,47 +181,50 @@ final class FencedLog {
     }
 
     /**
-     * Deletes events up to a sequence number. It first updates the head, which hides them from readers, and then
-     * removes their rows. A number above the highest stored one ends the id's current generation, and the next
-     * generation continues from there.
+     * Deletes the events up to a sequence number. It first records that number as the deletion watermark, which hides
+     * the events from readers, and then removes their rows. A number above the highest stored one, other than
+     * {@code Long.MAX_VALUE}, also makes the id's future events continue after that number; this is how an entity is
+     * erased. Completes with true or fails.
      */
-    CompletableFuture<Boolean> delete(long toSequenceNr) {
+    CompletableFuture<Boolean> deleteUpToOrFail(long toSequenceNr) {
         return runSequentially(() -> {
             if (toSequenceNr > tail.highestSequenceNr() && toSequenceNr < Long.MAX_VALUE) {
-                return endGeneration(toSequenceNr);
+                return eraseHistoryAndAdvanceToOrFail(toSequenceNr);
             }
             long from = tail.head().deletedTo() + 1;
             long to = Math.min(toSequenceNr, tail.highestSequenceNr());
-            return updateLastPartition(head -> head.withDeletedTo(to), List.of())
-                    .thenCompose(deleted -> eraseRows(from, to));
+            return updateLastPartitionOrFail(head -> head.withDeletedTo(to), List.of())
+                    .thenCompose(deleted -> deleteEventRowsOrFail(from, to));
         });
     }
 
     /**
-     * Erases the previous generation again before ending this one, because that erasure may have been interrupted. A
-     * generation therefore ends only when all earlier ones have no rows left, and no erasure has to look further back.
+     * Erases the entity: deletes all its events and advances its sequence number to {@code endSequenceNr}. It first
+     * repeats the row deletion of the previous erasure, which may have been interrupted. No rows of earlier erasures
+     * can therefore remain, and no erasure has to look further back than one.
      */
-    private CompletableFuture<Boolean> endGeneration(long endSequenceNr) {
+    private CompletableFuture<Boolean> eraseHistoryAndAdvanceToOrFail(long endSequenceNr) {
         return generations
-                .findGenerationStart(tail.head().deletedTo())
-                .thenCompose(start -> eraseGenerationEndingAt(start)
-                        .thenCompose(erased -> updateLastPartition(
+                .findPrecedingErasureSequenceNr(tail.head().deletedTo())
+                .thenCompose(start -> repeatErasureEndingAtOrFail(start)
+                        .thenCompose(erased -> updateLastPartitionOrFail(
                                 head -> head.withHighestSequenceNr(endSequenceNr)
                                         .withDeletedTo(endSequenceNr),
                                 List.of()))
-                        .thenCompose(ended -> eraseRows(start + 1, endSequenceNr)));
+                        .thenCompose(ended -> deleteEventRowsOrFail(start + 1, endSequenceNr)));
     }
 
-    private CompletableFuture<Boolean> eraseGenerationEndingAt(long endSequenceNr) {
+    private CompletableFuture<Boolean> repeatErasureEndingAtOrFail(long endSequenceNr) {
         return endSequenceNr == 0
                 ? completedFuture(true)
                 : generations
-                        .findGenerationStart(endSequenceNr - 1)
-                        .thenCompose(start -> eraseRows(start + 1, endSequenceNr));
+                        .findPrecedingErasureSequenceNr(endSequenceNr - 1)
+                        .thenCompose(start -> deleteEventRowsOrFail(start + 1, endSequenceNr));
     }
 
-    private CompletableFuture<Boolean> eraseRows(long fromSequenceNr, long toSequenceNr) {
-        return findPartitionNumber(fromSequenceNr).thenCompose(first -> eraseFromPartition(first, toSequenceNr));
+    private CompletableFuture<Boolean> deleteEventRowsOrFail(long fromSequenceNr, long toSequenceNr) {
+        return findPartitionNumber(fromSequenceNr)
+                .thenCompose(first -> deleteRowsFromPartitionOnwardOrFail(first, toSequenceNr));
     }
 
     /** Returns the number of the partition that contains, or would contain, an event. */
@@ -219,10 +235,10 @@ final class FencedLog {
     }
 
     /**
-     * Reads the deletion watermark from the last partition, searching forward from the partition that contains
-     * {@code sequenceNr}.
+     * Reads the sequence number up to which events count as deleted. It is stored in the last partition, which is found
+     * by searching forward from the partition that contains {@code sequenceNr}.
      */
-    CompletableFuture<Long> readDeletedTo(long sequenceNr) {
+    CompletableFuture<Long> readDeletionWatermark(long sequenceNr) {
         return findLastPartition(sequenceNr).thenApply(found -> found.head().deletedTo());
     }
 
@@ -232,18 +248,19 @@ final class FencedLog {
      */
     CompletableFuture<Tail> findLastPartition(long sequenceNr) {
         return findPartition(sequenceNr)
-                .thenCompose(this::skipErasedGenerations)
+                .thenCompose(this::skipPartitionsOfErasedHistory)
                 .thenCompose(this::walkToLastPartition);
     }
 
     /**
-     * Makes one attempt to take the fence away from exactly the owner in {@code observed}, so that a write which that
-     * owner has announced can no longer succeed. Changes nothing if the head has changed since it was observed.
+     * Makes one attempt to lock out the writer recorded in {@code observed} by incrementing the fence epoch, so that a
+     * write which it has begun can no longer succeed. Changes nothing if the partition has been updated since it was
+     * observed.
      */
     CompletableFuture<UpdateResult> revokeFence(Tail observed) {
         Head head = observed.head();
         return applyFenceUpdate(
-                isFull(observed.partitionNr(), head)
+                isPartitionFull(observed.partitionNr(), head)
                         ? newUpdate(
                                 head.highestSequenceNr() / eventsPerPartition,
                                 Head.NONE,
@@ -253,15 +270,15 @@ final class FencedLog {
     }
 
     /**
-     * Returns a partition from which to walk to the last one, skipping the generations that have been erased. Only
-     * partitions whose events are all deleted are skipped, so a new owner still does a serial read of every full
-     * partition that it replays.
+     * Returns a partition from which to search for the last one, jumping over the history of an entity that has been
+     * erased. Only partitions whose events are all deleted are skipped, so a recovery still does a serial read of every
+     * full partition that it replays.
      */
-    private CompletableFuture<Tail> skipErasedGenerations(Tail start) {
-        if (!isFull(start.partitionNr(), start.head())) {
+    private CompletableFuture<Tail> skipPartitionsOfErasedHistory(Tail start) {
+        if (!isPartitionFull(start.partitionNr(), start.head())) {
             return completedFuture(start);
         }
-        return generations.findLastBoundaryAfter(start).thenCompose(found -> {
+        return generations.findPartitionOfLatestErasure(start).thenCompose(found -> {
             long deletedTo = found.head().deletedTo();
             if (deletedTo >= found.head().openedAt()) {
                 return completedFuture(found);
@@ -271,7 +288,7 @@ final class FencedLog {
     }
 
     private CompletableFuture<Tail> walkToLastPartition(Tail known) {
-        if (!isFull(known.partitionNr(), known.head())) {
+        if (!isPartitionFull(known.partitionNr(), known.head())) {
             return completedFuture(known);
         }
         long next = known.highestSequenceNr() / eventsPerPartition;
@@ -303,8 +320,10 @@ final class FencedLog {
      * another writer made progress.
      */
     private CompletableFuture<Tail> acquireFenceFrom(long partitionNr, Head stored, Head initialHead) {
-        if (isFull(partitionNr, stored)) {
-            return partitions.readHeadSerially(partitionKey(partitionNr)).thenCompose(this::acquireFenceAfter);
+        if (isPartitionFull(partitionNr, stored)) {
+            return partitions
+                    .readHeadSerially(partitionKey(partitionNr))
+                    .thenCompose(this::acquireFenceInNextPartition);
         }
         Head acquired = (stored.equals(Head.NONE) ? initialHead : stored).withNextEpoch();
         return applyFenceUpdate(newUpdate(partitionNr, stored, acquired, List.of()))
@@ -314,11 +333,11 @@ final class FencedLog {
                     }
                     return stored.equals(Head.NONE)
                             ? completedFuture(Tail.of(partitionNr, acquired))
-                            : includeUnfencedEvents(partitionNr, acquired);
+                            : advanceHeadOverUnfencedEvents(partitionNr, acquired);
                 });
     }
 
-    private CompletableFuture<Tail> acquireFenceAfter(Head full) {
+    private CompletableFuture<Tail> acquireFenceInNextPartition(Head full) {
         long next = full.highestSequenceNr() / eventsPerPartition;
         return partitions
                 .readHead(partitionKey(next))
@@ -326,24 +345,26 @@ final class FencedLog {
     }
 
     /**
-     * Advances the head over events that were inserted without updating it. The entity type may have been unfenced when
-     * they were written.
+     * Raises the partition's recorded highest sequence number to that of its last event row. The two differ if events
+     * were written while the entity type was configured to skip the ownership check, because such writes only insert
+     * rows.
      */
-    private CompletableFuture<Tail> includeUnfencedEvents(long partitionNr, Head acquired) {
+    private CompletableFuture<Tail> advanceHeadOverUnfencedEvents(long partitionNr, Head acquired) {
         return partitions.readHighestSequenceNr(partitionKey(partitionNr)).thenCompose(last -> {
             if (last <= acquired.highestSequenceNr()) {
                 return completedFuture(Tail.of(partitionNr, acquired));
             }
             Head known = acquired.withHighestSequenceNr(last);
             return applyFenceUpdate(newUpdate(partitionNr, acquired, known, List.of()))
-                    .thenCompose(result -> result.isApplied() && !isFull(partitionNr, known)
+                    .thenCompose(result -> result.isApplied() && !isPartitionFull(partitionNr, known)
                             ? completedFuture(Tail.of(partitionNr, known))
                             : acquireFenceFrom(partitionNr, result.currentHead(), Head.NONE));
         });
     }
 
     /**
-     * Fails without a retry if the outcome is unknown. That is safe, because the next recovery acquires a higher epoch.
+     * Applies a conditional update that takes over ownership of the log, and fails without a retry if the outcome is
+     * unknown. That is safe, because the next recovery acquires a higher fence epoch.
      */
     private CompletableFuture<UpdateResult> applyFenceUpdate(HeadUpdate update) {
         return partitions.compareAndSet(update).thenCompose(result -> {
@@ -352,53 +373,54 @@ final class FencedLog {
         });
     }
 
-    private CompletableFuture<Boolean> append(List<SerializedEvent> events) {
+    private CompletableFuture<Boolean> appendOrFail(List<SerializedEvent> events) {
         long last = events.get(events.size() - 1).sequenceNr();
         boolean isSamePartition = tail.highestSequenceNr() / eventsPerPartition == tail.partitionNr();
         if (isSamePartition
                 && fencingMode == FencingMode.AT_RECOVERY
                 && tail.head().epoch() > 0) {
             return partitions
-                    .insertUnfenced(
+                    .insertUnfencedOrFail(
                             partitionKey(tail.partitionNr()), tail.head().epoch(), events)
                     .thenApply(added -> {
                         tail = tail.withHighestSequenceNr(last);
                         return true;
                     });
         }
-        return updateLastPartition(head -> head.withHighestSequenceNr(last), events);
+        return updateLastPartitionOrFail(head -> head.withHighestSequenceNr(last), events);
     }
 
     /**
-     * Updates the last partition. When that opens a new partition, the previous head is first updated to its true
-     * highest sequence number, which could not be derived from its rows once they are erased.
+     * Changes the metadata (head) of the last partition and inserts events in one conditional write. If that opens a
+     * new partition, the previous one's head is first updated to its true highest sequence number, which could not be
+     * derived from its rows once they are deleted. Completes with true or fails.
      */
-    private CompletableFuture<Boolean> updateLastPartition(
+    private CompletableFuture<Boolean> updateLastPartitionOrFail(
             UnaryOperator<Head> headChange, List<SerializedEvent> events) {
         boolean needsSealing = tail.highestSequenceNr() / eventsPerPartition != tail.partitionNr()
-                && !isFull(tail.partitionNr(), tail.head());
+                && !isPartitionFull(tail.partitionNr(), tail.head());
         CompletableFuture<Boolean> sealed = needsSealing
-                ? applyWithRetries(
+                ? applyWithRetriesOrFail(
                         () -> newUpdate(tail.partitionNr(), tail.head(), tail.upToDateHead(), List.of()), MAX_RETRIES)
                 : completedFuture(true);
-        return sealed.thenCompose(done -> requireFullPartitionIntact())
-                .thenCompose(intact -> applyWithRetries(() -> buildUpdate(headChange, events), MAX_RETRIES));
+        return sealed.thenCompose(done -> failIfFullPartitionLostEvents())
+                .thenCompose(intact -> applyWithRetriesOrFail(() -> buildUpdate(headChange, events), MAX_RETRIES));
     }
 
     /**
-     * Verifies that the full partition has not lost its last events. Opening the next partition compares only the new
-     * head, so it would not detect that.
+     * Fails if the last partition is full and the store has lost its latest events. The conditional write that opens
+     * the next partition checks only that new partition, so it would not detect the loss.
      */
-    private CompletableFuture<Boolean> requireFullPartitionIntact() {
+    private CompletableFuture<Boolean> failIfFullPartitionLostEvents() {
         Tail last = tail;
-        if (!isEveryWriteFenced() || !isFull(last.partitionNr(), last.head())) {
+        if (!isEveryWriteFenced() || !isPartitionFull(last.partitionNr(), last.head())) {
             return completedFuture(true);
         }
         return partitions.readHeadSerially(partitionKey(last.partitionNr())).thenCompose(storedHead -> {
             long storedTo = storedHead.equals(Head.NONE) ? last.head().openedAt() : storedHead.highestSequenceNr();
             return storedTo >= last.head().highestSequenceNr()
                     ? completedFuture(true)
-                    : recordHoleAndFail(
+                    : recordLostEventsAndFail(
                             newUpdate(last.partitionNr(), last.head(), last.head(), List.of()), storedHead, storedTo);
         });
     }
@@ -416,47 +438,48 @@ final class FencedLog {
     }
 
     /**
-     * Applies an update under this journal's fence, and retries it if the outcome is unknown. The head comparison
-     * prevents it from being applied twice, and a rejected retry shows whether the first attempt was applied.
+     * Applies a conditional update as the log's owner, and retries it if the outcome is unknown. The condition prevents
+     * it from being applied twice, and a rejected retry shows whether the first attempt was applied. Never completes
+     * with false: it fails if the update is not known to have been applied.
      */
-    private CompletableFuture<Boolean> applyWithRetries(Supplier<HeadUpdate> updateSupplier, int retriesLeft) {
+    private CompletableFuture<Boolean> applyWithRetriesOrFail(Supplier<HeadUpdate> updateSupplier, int retriesLeft) {
         HeadUpdate update = updateSupplier.get();
         return partitions.compareAndSet(update).thenCompose(result -> {
             UnknownOutcomeException unknownOutcome = result.unknownOutcome();
             if (unknownOutcome == null) {
-                return interpretUpdateResult(update, result, updateSupplier, retriesLeft);
+                return confirmUpdateOrRetryOrFail(update, result, updateSupplier, retriesLeft);
             }
             if (retriesLeft == 0) {
                 return failedFuture(unknownOutcome);
             }
             onUnknownOutcome.run();
-            return applyWithRetries(updateSupplier, retriesLeft - 1)
+            return applyWithRetriesOrFail(updateSupplier, retriesLeft - 1)
                     .exceptionallyCompose(retryFailure ->
                             failedFuture(CassandraFailures.chooseFailureAfterRetry(unknownOutcome, retryFailure)));
         });
     }
 
-    private CompletableFuture<Boolean> interpretUpdateResult(
+    private CompletableFuture<Boolean> confirmUpdateOrRetryOrFail(
             HeadUpdate update, UpdateResult result, Supplier<HeadUpdate> updateSupplier, int retriesLeft) {
         long partitionNr = update.partition().partitionNr();
         long heldEpoch = tail.head().epoch();
         Head storedHead = result.currentHead();
-        // No other writer uses this epoch, so a matching head proves that an earlier attempt of this update was
-        // applied.
+        // No other writer uses this fence epoch, so if the partition already has the values that this update sets, an
+        // earlier attempt of it was applied.
         if (result.isApplied() || storedHead.equals(update.after())) {
             tail = Tail.of(partitionNr, update.after());
             return completedFuture(true);
         }
         long storedTo = storedHead.equals(Head.NONE) ? update.before().openedAt() : storedHead.highestSequenceNr();
         if (isEveryWriteFenced() && storedTo < tail.highestSequenceNr()) {
-            return recordHoleAndFail(update, storedHead, storedTo);
+            return recordLostEventsAndFail(update, storedHead, storedTo);
         }
         boolean isOwnUpdate =
                 storedHead.epoch() == heldEpoch && storedHead.highestSequenceNr() <= tail.highestSequenceNr();
         if (isOwnUpdate && retriesLeft > 0) {
             // An earlier update by this journal, whose outcome was unknown, has been applied after all.
             tail = new Tail(partitionNr, storedHead, tail.highestSequenceNr());
-            return applyWithRetries(updateSupplier, retriesLeft - 1);
+            return applyWithRetriesOrFail(updateSupplier, retriesLeft - 1);
         }
         return areEventsStored(update).thenCompose(isStored -> {
             if (!isStored) {
@@ -468,15 +491,17 @@ final class FencedLog {
     }
 
     /**
-     * Handles a head whose sequence number has gone backward, which means that the store lost writes. The head is
-     * restored to the highest acknowledged number, without the events, so that the lost numbers are not reused and the
-     * next recovery finds the hole on any node.
+     * Fails a write because the stored highest sequence number has gone backward, which means that the store lost
+     * acknowledged events. It first tries to restore that number, without the events, so that the lost numbers are not
+     * reused and the next recovery detects the loss on any node.
      */
-    private CompletableFuture<Boolean> recordHoleAndFail(HeadUpdate rejectedUpdate, Head storedHead, long storedTo) {
-        LostWritesException loss = LostWritesException.ofHole(persistenceId, storedTo + 1, tail.highestSequenceNr());
+    private CompletableFuture<Boolean> recordLostEventsAndFail(
+            HeadUpdate rejectedUpdate, Head storedHead, long storedTo) {
+        LostWritesException loss =
+                LostWritesException.ofMissingSequenceNumbers(persistenceId, storedTo + 1, tail.highestSequenceNr());
         // The write fails even if the loss is accepted, because the writer's state contains the lost events.
         boolean unused = reportLoss.test(loss);
-        if (isFull(rejectedUpdate.partition().partitionNr(), storedHead)) {
+        if (isPartitionFull(rejectedUpdate.partition().partitionNr(), storedHead)) {
             return failedFuture(loss);
         }
         Head withHole = new Head(
@@ -502,26 +527,26 @@ final class FencedLog {
     }
 
     /**
-     * Erases rows partition by partition. It follows each head to the next partition, because an erased id skips many
-     * partition numbers.
+     * Deletes the event rows up to a sequence number, partition by partition. It derives the next partition from each
+     * one's highest sequence number, because erasing an entity makes its numbers jump over many partitions.
      */
-    private CompletableFuture<Boolean> eraseFromPartition(long partitionNr, long toSequenceNr) {
+    private CompletableFuture<Boolean> deleteRowsFromPartitionOnwardOrFail(long partitionNr, long toSequenceNr) {
         PartitionKey partition = partitionKey(partitionNr);
         return partitions
-                .deleteRows(partition, toSequenceNr)
+                .deleteRowsOrFail(partition, toSequenceNr)
                 .thenCompose(erased -> partitionNr >= tail.partitionNr()
                         ? completedFuture(true)
                         : partitions
                                 .readHead(partition)
                                 .thenCompose(head -> head.highestSequenceNr() >= toSequenceNr
                                         ? completedFuture(true)
-                                        : eraseFromPartition(
+                                        : deleteRowsFromPartitionOnwardOrFail(
                                                 Math.max(
                                                         partitionNr + 1, head.highestSequenceNr() / eventsPerPartition),
                                                 toSequenceNr)));
     }
 
-    private boolean isFull(long partitionNr, Head head) {
+    private boolean isPartitionFull(long partitionNr, Head head) {
         return !head.equals(Head.NONE) && head.highestSequenceNr() / eventsPerPartition != partitionNr;
     }
 
@@ -550,7 +575,7 @@ final class FencedLog {
      * @param deletedTo events up to this number count as deleted, even if their rows still exist
      */
     record Head(long epoch, long highestSequenceNr, long openedAt, long deletedTo) {
-        /** The head of a partition that has not been opened, whose columns are null. */
+        /** The metadata of a partition that has never been written, whose static columns are null. */
         static final Head NONE = new Head(0, 0, 0, 0);
 
         Head withNextEpoch() {
@@ -571,21 +596,25 @@ final class FencedLog {
     }
 
     /**
-     * A partition of a persistence id and its head, usually the last partition as cached by the fence holder.
+     * A partition of a persistence id and its metadata, usually the last partition as cached by the id's current owner.
      *
      * @param partitionNr the number of the partition
-     * @param head the partition's head
-     * @param highestSequenceNr the highest stored sequence number, which exceeds that of the head after unfenced writes
+     * @param head the partition's static columns
+     * @param highestSequenceNr the highest stored sequence number, which exceeds that of the head after writes that
+     *     skip the ownership check
      */
     record Tail(long partitionNr, Head head, long highestSequenceNr) {
-        /** The tail of an id that has never been written. */
+        /** The last partition of an id that has never been written: partition 0, with no events. */
         static final Tail NEW = new Tail(0, Head.NONE, 0);
 
         static Tail of(long partitionNr, Head head) {
             return new Tail(partitionNr, head, head.highestSequenceNr());
         }
 
-        /** Returns the head advanced over any unfenced writes. */
+        /**
+         * Returns the partition's metadata with the true highest sequence number, including events that were inserted
+         * without updating the metadata.
+         */
         Head upToDateHead() {
             return head.withHighestSequenceNr(highestSequenceNr);
         }

@@ -43,7 +43,10 @@ final class FrozenServerDetector {
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration CHECK_BACKOFF = Duration.ofMillis(500);
 
-    /** Prevents the detector from disconnecting one server after another when the whole cluster is overloaded. */
+    /**
+     * The pause between disconnecting a server and the next check. It keeps the detector from disconnecting one server
+     * after another when the whole cluster is overloaded.
+     */
     private static final Duration DISCONNECT_BACKOFF = Duration.ofSeconds(3);
 
     /** How many servers without requests in flight are pinged for comparison. */
@@ -72,17 +75,17 @@ final class FrozenServerDetector {
     /** Returns the request's result, and pings the servers periodically while the request is slow. */
     <T> CompletableFuture<T> watch(CompletionStage<T> request) {
         CompletableFuture<T> result = request.toCompletableFuture();
-        checkWhilePending(result);
+        checkServersWhilePending(result);
         return result;
     }
 
-    private void checkWhilePending(CompletableFuture<?> request) {
+    private void checkServersWhilePending(CompletableFuture<?> request) {
         CompletableFuture<?> unused = request.copy()
                 .orTimeout(SLOW_REQUEST_THRESHOLD.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((result, failure) -> {
                     if (failure instanceof TimeoutException && !session.isClosed()) {
                         checkServers();
-                        checkWhilePending(request);
+                        checkServersWhilePending(request);
                     }
                 });
     }
@@ -93,7 +96,7 @@ final class FrozenServerDetector {
         }
         CompletableFuture<?> unused = CompletableFuture.completedFuture(true)
                 .thenCompose(start -> pingServers())
-                .thenApply(FrozenServerDetector::disconnectFrozen)
+                .thenApply(FrozenServerDetector::tryDisconnectFrozenServers)
                 .exceptionally(sessionClosed -> false)
                 .thenCompose(hasDisconnected -> new CompletableFuture<Boolean>()
                         .completeOnTimeout(
@@ -126,7 +129,7 @@ final class FrozenServerDetector {
                         : PingResult.FAILED);
     }
 
-    private static boolean disconnectFrozen(Map<ChannelPool, CompletableFuture<PingResult>> pings) {
+    private static boolean tryDisconnectFrozenServers(Map<ChannelPool, CompletableFuture<PingResult>> pings) {
         if (pings.values().stream().noneMatch(ping -> ping.join() == PingResult.ANSWERED)) {
             return false;
         }
@@ -150,8 +153,8 @@ final class FrozenServerDetector {
     }
 
     /**
-     * A pool exposes only its least busy channel. Each call reserves a stream on that channel, so repeated calls return
-     * all of them.
+     * Returns all channels of a connection pool. The pool exposes only its least busy channel, but each call reserves a
+     * stream on that channel, so repeated calls return all of them.
      */
     private static Set<DriverChannel> channelsOf(ChannelPool pool) {
         Set<DriverChannel> channels = new HashSet<>();

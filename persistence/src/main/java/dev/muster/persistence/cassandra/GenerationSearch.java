@@ -26,47 +26,54 @@ final class GenerationSearch {
         this.generationSpan = generationSpan;
     }
 
-    /** Returns the partition of the last boundary after a full partition, or that partition if there is none. */
-    CompletableFuture<Tail> findLastBoundaryAfter(Tail fullPartition) {
-        return searchExponentially(fullPartition, (fullPartition.highestSequenceNr() - 1) / generationSpan, 1);
+    /**
+     * Returns the partition that was opened by the entity's most recent erasure, if that lies after
+     * {@code fullPartition}. Otherwise returns {@code fullPartition}.
+     */
+    CompletableFuture<Tail> findPartitionOfLatestErasure(Tail fullPartition) {
+        return searchLatestErasureExponentially(
+                fullPartition, (fullPartition.highestSequenceNr() - 1) / generationSpan, 1);
     }
 
     /**
-     * Returns the boundary that precedes the generation which contains, or would contain, the event after
-     * {@code sequenceNr}. Returns 0 if it is unknown.
+     * Returns the sequence number to which the entity's last erasure at or before {@code sequenceNr} advanced it.
+     * Returns 0 if there was no such erasure or it cannot be determined.
      */
-    CompletableFuture<Long> findGenerationStart(long sequenceNr) {
+    CompletableFuture<Long> findPrecedingErasureSequenceNr(long sequenceNr) {
         long boundary = sequenceNr / generationSpan;
         if (boundary <= 0) {
             return completedFuture(0L);
         }
         long start = boundary * generationSpan;
-        return readBoundaryPartition(boundary).thenCompose(found -> {
+        return readPartitionAtErasureBoundary(boundary).thenCompose(found -> {
             long openedAt = found.head().openedAt();
-            return openedAt == start ? completedFuture(start) : findGenerationStart(Math.min(openedAt, start - 1));
+            return openedAt == start
+                    ? completedFuture(start)
+                    : findPrecedingErasureSequenceNr(Math.min(openedAt, start - 1));
         });
     }
 
-    private CompletableFuture<Tail> searchExponentially(Tail best, long existingBoundary, long step) {
+    private CompletableFuture<Tail> searchLatestErasureExponentially(Tail best, long existingBoundary, long step) {
         long boundary = existingBoundary + step;
-        return readBoundaryPartition(boundary)
+        return readPartitionAtErasureBoundary(boundary)
                 .thenCompose(found -> exists(found)
-                        ? searchExponentially(found, boundary, step * 2)
-                        : searchBinary(best, existingBoundary, boundary));
+                        ? searchLatestErasureExponentially(found, boundary, step * 2)
+                        : searchLatestErasureByBisection(best, existingBoundary, boundary));
     }
 
-    private CompletableFuture<Tail> searchBinary(Tail best, long existingBoundary, long missingBoundary) {
+    private CompletableFuture<Tail> searchLatestErasureByBisection(
+            Tail best, long existingBoundary, long missingBoundary) {
         if (missingBoundary - existingBoundary <= 1) {
             return completedFuture(best);
         }
         long middle = existingBoundary + (missingBoundary - existingBoundary) / 2;
-        return readBoundaryPartition(middle)
+        return readPartitionAtErasureBoundary(middle)
                 .thenCompose(found -> exists(found)
-                        ? searchBinary(found, middle, missingBoundary)
-                        : searchBinary(best, existingBoundary, middle));
+                        ? searchLatestErasureByBisection(found, middle, missingBoundary)
+                        : searchLatestErasureByBisection(best, existingBoundary, middle));
     }
 
-    private CompletableFuture<Tail> readBoundaryPartition(long boundary) {
+    private CompletableFuture<Tail> readPartitionAtErasureBoundary(long boundary) {
         if (boundary > Long.MAX_VALUE / generationSpan) {
             return completedFuture(Tail.NEW);
         }

@@ -10,14 +10,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Caches the index entries of recently read seconds. Every stripe needs all entries of a second, so the readers of one
- * node share the queries. A second is read only after it has been closed, so cached entries never go stale. Thread
- * safe.
+ * Caches the event index entries of recently read one-second buckets. Every parallel reader of an entity type needs all
+ * entries of a bucket, so the readers of one node share the queries. A bucket is read only after it has been closed to
+ * new entries, so cached entries never go stale. Thread safe.
  */
 final class IndexEntryCache {
     private static final int MAX_ENTRIES = 50_000;
 
-    /** This many seconds stay cached even if they exceed the entry limit. */
+    /** The minimum number of one-second buckets that stay cached, even if together they exceed the entry limit. */
     private static final int MIN_SECONDS = 32;
 
     record Key(String type, long second, Slices slices) {}

@@ -24,7 +24,10 @@ import org.apache.pekko.serialization.Serialization;
  * fence. If neither happens within {@link #MAX_WAIT}, the writer has probably died, and the reader revokes its fence.
  */
 final class IndexedEventReader {
-    /** Must exceed the duration of a write including all its retries. */
+    /**
+     * How long a reader waits for a write that is in the index but not yet stored, before it locks out the writer. Must
+     * exceed the duration of a write including all its retries.
+     */
     static final Duration MAX_WAIT = Duration.ofSeconds(15);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
@@ -50,7 +53,10 @@ final class IndexedEventReader {
         this.limiter = limiter;
     }
 
-    /** Returns the events, a gap in place of those that were deleted, or nothing if they were never stored. */
+    /**
+     * Returns the events that an index entry refers to. Deleted events are replaced by one gap marker, and the list is
+     * empty if the write never succeeded.
+     */
     CompletableFuture<List<EntityEvent<Object>>> read(StoreIdentity store, IndexEntry entry) {
         FencedLog log = new FencedLog(
                 entry.persistenceId(), partitions, store.eventsPerPartition(), FencingMode.EVERY_WRITE, () -> {});
@@ -78,14 +84,14 @@ final class IndexedEventReader {
         CassandraReplay replay =
                 new CassandraReplay(session, serialization, entry.persistenceId(), Long.MAX_VALUE, found::add);
         return log.findPartitionNumber(entry.firstSequenceNr())
-                .thenCompose(partition ->
-                        replay.replayPartitions(partition, partition, entry.firstSequenceNr(), entry.lastSequenceNr()))
+                .thenCompose(partition -> replay.replayPartitionsOrFail(
+                        partition, partition, entry.firstSequenceNr(), entry.lastSequenceNr()))
                 .thenApply(done -> found);
     }
 
     private CompletableFuture<?> awaitAnnouncedWrite(IndexEntry entry, FencedLog log, Tail tail, long waitStartNanos) {
         if (tail.highestSequenceNr() >= entry.firstSequenceNr()
-                || !entry.isAnnouncedUnder(tail.head().epoch())) {
+                || !entry.isAnnouncedUnderEpoch(tail.head().epoch())) {
             // The commit may have reached only one replica so far. A serial read completes it.
             return log.findPartitionNumber(entry.firstSequenceNr())
                     .thenCompose(
@@ -99,13 +105,16 @@ final class IndexedEventReader {
                 .thenCompose(next -> awaitAnnouncedWrite(entry, log, next, waitStartNanos));
     }
 
-    /** A duplicate entry reports no gap, because the reader got the events or their gap from the original entry. */
+    /**
+     * Removes the marker for deleted events (the gap) if the same write is also indexed under an earlier second,
+     * because the reader already got the events or their gap from that earlier entry.
+     */
     private CompletableFuture<List<EntityEvent<Object>>> dropGapIfDuplicate(
             IndexEntry entry, List<EntityEvent<Object>> events) {
         if (events.isEmpty() || !events.get(0).isGap()) {
             return completedFuture(events);
         }
-        return index.isDuplicate(entry)
+        return index.isAlsoIndexedUnderEarlierSecond(entry)
                 .thenApply(isDuplicate -> isDuplicate ? events.subList(1, events.size()) : events);
     }
 

@@ -74,13 +74,14 @@ record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurabl
     }
 
     /**
-     * Returns one message for each risk. A single server on this machine is for development, so one replica is fine.
+     * Returns one warning for each replication setting that risks availability or durability. A single replica causes
+     * no warning if the only server is on this machine, which indicates development.
      */
     List<String> findWarnings(CassandraSettings settings, Map<String, Integer> servers) {
         String subject = "The keyspace [" + settings.keyspace() + "] ";
         String remedy = " Change it with ALTER KEYSPACE, then run a full repair.";
         String local = settings.driver().getString(DriverSettings.DATACENTER);
-        int allServers = sum(servers);
+        int allServers = sumValues(servers);
         List<String> warnings = new ArrayList<>();
         factors.forEach((datacenter, factor) -> {
             boolean isSimpleStrategy = datacenter.equals(SIMPLE_STRATEGY_KEY);
@@ -94,7 +95,7 @@ record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurabl
         });
         int quorumReplicas = DriverSettings.isLocalQuorumUsed(settings.driver())
                 ? factors.getOrDefault(SIMPLE_STRATEGY_KEY, factors.getOrDefault(local, 0))
-                : sum(factors);
+                : sumValues(factors);
         boolean isDevelopment =
                 quorumReplicas == 1 && allServers == 1 && DriverSettings.isLoopbackOnly(settings.driver());
         if (!factors.isEmpty() && quorumReplicas < MIN_FAULT_TOLERANT && !isDevelopment) {
@@ -113,7 +114,7 @@ record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurabl
         return warnings;
     }
 
-    private static int sum(Map<String, Integer> counts) {
+    private static int sumValues(Map<String, Integer> counts) {
         return counts.values().stream().mapToInt(Integer::intValue).sum();
     }
 }

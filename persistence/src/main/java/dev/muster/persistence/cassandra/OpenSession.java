@@ -56,8 +56,11 @@ final class OpenSession {
         return session.getMetadata().getNodes().values().stream().anyMatch(node -> node.getState() == NodeState.UP);
     }
 
-    /** Closes the connections without waiting for requests in flight, which a frozen server would never answer. */
-    CompletableFuture<Boolean> close() {
+    /**
+     * Closes the connections without waiting for requests in flight, which a frozen server would never answer. Always
+     * completes with true, even if closing fails.
+     */
+    CompletableFuture<Boolean> forceCloseIgnoringFailure() {
         return session.forceCloseAsync().toCompletableFuture().handle((closed, failure) -> true);
     }
 }

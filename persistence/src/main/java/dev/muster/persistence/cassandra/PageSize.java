@@ -5,7 +5,7 @@ package dev.muster.persistence.cassandra;
  * within its timeout, so each page is sized from the row sizes of the previous one.
  */
 record PageSize(int rows) {
-    /** Small enough to be read in time even if the rows are very large. */
+    /** The size of a query's first page, which is small enough to be read in time even if the rows are very large. */
     static final PageSize INITIAL = new PageSize(20);
 
     private static final int MAX_ROWS = 5_000;

@@ -16,8 +16,8 @@ interface PartitionStore {
     record PartitionKey(String persistenceId, long partitionNr) {}
 
     /**
-     * An atomic request to replace a partition's head and insert events. The events are stored under the epoch of the
-     * new head.
+     * An atomic request to replace a partition's metadata (its head) and insert events, provided that the stored head
+     * equals {@code before}. The events are stored under the fence epoch of the new head.
      */
     record HeadUpdate(PartitionKey partition, Head before, Head after, List<SerializedEvent> events) {
         public HeadUpdate {
@@ -48,17 +48,26 @@ interface PartitionStore {
         }
     }
 
-    /** Reads the head. An interrupted update may or may not be visible, and may become visible later. */
+    /**
+     * Reads a partition's metadata with a plain read. An interrupted conditional update may or may not be visible, and
+     * may become visible later.
+     */
     CompletableFuture<Head> readHead(PartitionKey partition);
 
-    /** Reads the head after every interrupted update has either been completed or been ruled out. */
+    /**
+     * Reads a partition's metadata at serial consistency, so that every interrupted conditional update has either been
+     * completed or been ruled out.
+     */
     CompletableFuture<Head> readHeadSerially(PartitionKey partition);
 
     /** Applies the update if the stored head equals {@code update.before()}; otherwise changes nothing. */
     CompletableFuture<UpdateResult> compareAndSet(HeadUpdate update);
 
-    /** Inserts events without checking or updating the head. Idempotent. */
-    CompletableFuture<Boolean> insertUnfenced(PartitionKey partition, long epoch, List<SerializedEvent> events);
+    /**
+     * Inserts events without checking ownership or updating the partition's metadata. Idempotent. Completes with true
+     * or fails.
+     */
+    CompletableFuture<Boolean> insertUnfencedOrFail(PartitionKey partition, long epoch, List<SerializedEvent> events);
 
     /** Returns whether the partition contains an event with this sequence number that was written under this epoch. */
     CompletableFuture<Boolean> containsEvent(PartitionKey partition, long sequenceNr, long epoch);
@@ -66,6 +75,6 @@ interface PartitionStore {
     /** Returns the highest sequence number among the partition's rows, or 0 if it has none. */
     CompletableFuture<Long> readHighestSequenceNr(PartitionKey partition);
 
-    /** Removes the rows of deleted events up to a sequence number, inclusive. */
-    CompletableFuture<Boolean> deleteRows(PartitionKey partition, long toSequenceNr);
+    /** Removes the rows of deleted events up to a sequence number, inclusive. Completes with true or fails. */
+    CompletableFuture<Boolean> deleteRowsOrFail(PartitionKey partition, long toSequenceNr);
 }

@@ -34,7 +34,7 @@ final class QuorumMonitor {
 
     QuorumMonitor(CassandraSettings settings) {
         this.keyspace = settings.keyspace();
-        this.consistency = DriverSettings.writeQuorum(settings.driver());
+        this.consistency = DriverSettings.consistencyForQuorumProbe(settings.driver());
     }
 
     /** Records that a conditional write completed, which proves that a quorum is available. */
@@ -43,35 +43,40 @@ final class QuorumMonitor {
     }
 
     /** Returns the cause and remedy of the current outage, if there is one. */
-    Optional<String> fault() {
+    Optional<String> describeCurrentOutage() {
         return Optional.ofNullable(outage).map(Outage::description);
     }
 
-    /** Updates the fault. Completes with the duration of the current outage, which is zero if there is none. */
-    CompletableFuture<Duration> check(OpenSession session) {
+    /**
+     * Checks whether a quorum of replicas answers, and records the start or end of an outage. Completes with the
+     * duration of the current outage, which is zero if there is none.
+     */
+    CompletableFuture<Duration> checkAndGetOutageDuration(OpenSession session) {
         boolean isQuorumProven = hasWritten;
         hasWritten = false;
-        CompletableFuture<?> answer = isQuorumProven ? completedFuture(true) : probeWithConfirmation(session);
+        CompletableFuture<?> answer = isQuorumProven ? completedFuture(true) : readAtQuorumWithRetriesOrFail(session);
         return answer.handle((rows, failure) -> {
             if (failure == null) {
                 onQuorumAvailable();
                 return Duration.ZERO;
             }
-            return session.session().isClosed() ? Duration.ZERO : onQuorumUnavailable(PluginFutures.unwrap(failure));
+            return session.session().isClosed()
+                    ? Duration.ZERO
+                    : recordOutageAndGetDuration(PluginFutures.unwrap(failure));
         });
     }
 
-    private CompletableFuture<Boolean> probeWithConfirmation(OpenSession session) {
+    private CompletableFuture<Boolean> readAtQuorumWithRetriesOrFail(OpenSession session) {
         if (outage != null) {
-            return probe(session);
+            return readAtQuorumOrFail(session);
         }
-        return probe(session).exceptionallyCompose(first -> {
-            CompletableFuture<Boolean> third = probe(session);
-            return probe(session).exceptionallyCompose(second -> third);
+        return readAtQuorumOrFail(session).exceptionallyCompose(first -> {
+            CompletableFuture<Boolean> third = readAtQuorumOrFail(session);
+            return readAtQuorumOrFail(session).exceptionallyCompose(second -> third);
         });
     }
 
-    private CompletableFuture<Boolean> probe(OpenSession session) {
+    private CompletableFuture<Boolean> readAtQuorumOrFail(OpenSession session) {
         return session.prepare(PROBE)
                 .thenCompose(probe -> session.execute(
                         probe.bind(UUID.randomUUID().toString())
@@ -89,7 +94,7 @@ final class QuorumMonitor {
         }
     }
 
-    private Duration onQuorumUnavailable(Throwable cause) {
+    private Duration recordOutageAndGetDuration(Throwable cause) {
         Outage previous = outage;
         Outage current = new Outage(
                 previous == null ? System.nanoTime() : previous.startNanos(),

@@ -21,10 +21,10 @@ final class RequestLimiter {
     }
 
     <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> request) {
-        return acquire().thenCompose(permit -> request.get()).whenComplete((result, failure) -> release());
+        return whenPermitAcquired().thenCompose(permit -> request.get()).whenComplete((result, failure) -> release());
     }
 
-    private synchronized CompletableFuture<Boolean> acquire() {
+    private synchronized CompletableFuture<Boolean> whenPermitAcquired() {
         if (availablePermits > 0) {
             availablePermits--;
             return CompletableFuture.completedFuture(true);

@@ -76,15 +76,15 @@ public final class SchemaCommand {
         CommandArguments.parse(options, arguments, word -> false, USAGE);
         CassandraSettings settings = CassandraSettings.from(options.servers.config());
         KeyspaceReplication requested =
-                parseCopies(options.copies, settings.driver().getString(DriverSettings.DATACENTER));
+                parseReplicationFactors(options.copies, settings.driver().getString(DriverSettings.DATACENTER));
         return switch (options.action) {
             case "--print" -> CassandraSchema.renderScript(settings.keyspace(), requested.toCql());
-            case "--apply" -> apply(settings, requested, options.copies != null);
+            case "--apply" -> createTablesAndReport(settings, requested, options.copies != null);
             default -> throw new IllegalArgumentException(USAGE);
         };
     }
 
-    private static KeyspaceReplication parseCopies(@Nullable String copies, String localDatacenter) {
+    private static KeyspaceReplication parseReplicationFactors(@Nullable String copies, String localDatacenter) {
         SortedMap<String, Integer> factors = new TreeMap<>();
         if (copies == null || copies.matches(FACTOR_PATTERN)) {
             factors.put(localDatacenter, copies == null ? DEFAULT_FACTOR : Integer.parseInt(copies));
@@ -100,7 +100,8 @@ public final class SchemaCommand {
         return new KeyspaceReplication(factors, true);
     }
 
-    private static String apply(CassandraSettings settings, KeyspaceReplication requested, boolean isExplicit) {
+    private static String createTablesAndReport(
+            CassandraSettings settings, KeyspaceReplication requested, boolean isExplicit) {
         try (CqlSession session = DriverSessions.await(DriverSessions.open(settings.driver()))) {
             Map<String, Integer> servers = KeyspaceReplication.countServersByDatacenter(session);
             Optional<KeyspaceReplication> existing =
@@ -110,7 +111,8 @@ public final class SchemaCommand {
             }
             KeyspaceReplication actual = existing.orElse(requested);
             boolean isAgreed = DriverSessions.await(
-                    CassandraSchema.create(session, settings.keyspace(), requested.toCql()), APPLY_TIMEOUT_SECONDS);
+                    CassandraSchema.createAndCheckSchemaAgreement(session, settings.keyspace(), requested.toCql()),
+                    APPLY_TIMEOUT_SECONDS);
             StoreIdentity store = DriverSessions.await(CassandraSchema.verifyOrCreate(session, settings));
 
             List<String> warnings = new ArrayList<>(actual.findWarnings(settings, servers));
@@ -129,7 +131,10 @@ public final class SchemaCommand {
         }
     }
 
-    /** Replicas without a server would count as down from the start. */
+    /**
+     * Rejects a replication factor above the number of servers in its data center, because replicas without a server
+     * would count as down from the start.
+     */
     private static void requireEnoughServers(KeyspaceReplication requested, Map<String, Integer> servers) {
         requested.factors().forEach((datacenter, factor) -> {
             int available = servers.getOrDefault(datacenter, 0);

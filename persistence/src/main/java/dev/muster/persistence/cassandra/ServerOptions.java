@@ -53,7 +53,10 @@ public final class ServerOptions {
         return config(System.getenv());
     }
 
-    /** Options override environment variables, which override the file, as on a node. */
+    /**
+     * Builds the configuration. Command-line options override environment variables, which override the configuration
+     * file, as on a node.
+     */
     Config config(Map<String, String> environment) {
         Config fileConfig = file.isEmpty()
                 ? ConfigFactory.empty()

@@ -36,7 +36,10 @@ final class StoreClock implements AsyncClock, Extension {
     private static final int SAMPLE_COUNT = 3;
     private static final long REFRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** Within this distance of the servers, the node's own clock is more precise than the measurement. */
+    /**
+     * The largest measured clock skew that is treated as zero. Within this distance of the servers, the node's own
+     * clock is more precise than the measurement.
+     */
     private static final long TOLERANCE_MILLIS = 500;
 
     private static final long MIN_REPORTED_SKEW_MILLIS = 2000;
@@ -45,7 +48,7 @@ final class StoreClock implements AsyncClock, Extension {
     private final AsyncClock local;
     private final JournalMetrics metrics;
 
-    /** The store's time minus the monotonic clock. */
+    /** The offset to add to this node's monotonic clock to get the servers' time. */
     private volatile long offsetMillis;
 
     private volatile boolean isMeasured;
@@ -69,7 +72,7 @@ final class StoreClock implements AsyncClock, Extension {
 
     /** Completes once the skew has been measured. Until then, {@link #millis} returns the node's own time. */
     CompletableFuture<Boolean> whenMeasured() {
-        return isMeasured ? completedFuture(true) : measure();
+        return isMeasured ? completedFuture(true) : measureSkewOrFail();
     }
 
     @Override
@@ -77,7 +80,7 @@ final class StoreClock implements AsyncClock, Extension {
         if (isMeasured && local.nanos() - measuredNanos >= REFRESH_NANOS) {
             measuredNanos = local.nanos();
             // If the measurement fails, the previous offset stays in effect.
-            CompletableFuture<Boolean> unused = measure();
+            CompletableFuture<Boolean> unused = measureSkewOrFail();
         }
         return monotonicMillis() + offsetMillis;
     }
@@ -92,12 +95,12 @@ final class StoreClock implements AsyncClock, Extension {
         return local.completeAfter(delay);
     }
 
-    private synchronized CompletableFuture<Boolean> measure() {
+    private synchronized CompletableFuture<Boolean> measureSkewOrFail() {
         if (measurement.isDone()) {
             List<CompletableFuture<SkewSample>> samples =
                     Stream.generate(this::sampleSkew).limit(SAMPLE_COUNT).toList();
             measurement = CompletableFuture.allOf(samples.toArray(CompletableFuture[]::new))
-                    .thenApply(all -> applySkew(samples.stream()
+                    .thenApply(all -> adjustClockForSkew(samples.stream()
                             .map(CompletableFuture::join)
                             .sorted(Comparator.comparingLong(SkewSample::skewMillis))
                             .toList()
@@ -122,7 +125,7 @@ final class StoreClock implements AsyncClock, Extension {
                         : failedFuture(failure));
     }
 
-    private synchronized boolean applySkew(SkewSample median) {
+    private synchronized boolean adjustClockForSkew(SkewSample median) {
         long minSkewMillis = Math.abs(median.skewMillis()) - median.errorMillis();
         long skewMillis = minSkewMillis <= TOLERANCE_MILLIS ? 0 : median.skewMillis();
         offsetMillis = local.millis() - skewMillis - monotonicMillis();

@@ -126,8 +126,9 @@ public final class ClusterCommand {
     }
 
     /**
-     * Returns the longest node lease plus guard time among all downing profiles, because the nodes' profile is unknown
-     * here.
+     * Returns the longest time for which a member may keep acting after it has lost contact with the others: the node
+     * lease plus its safety margin. It takes the maximum over all downing profiles, because the command cannot tell
+     * which one the nodes use.
      */
     private static Duration maxLeaseDuration(Config config) {
         return Stream.of("local", "lan", "wan")

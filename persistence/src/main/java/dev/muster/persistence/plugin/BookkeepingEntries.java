@@ -17,7 +17,10 @@ public final class BookkeepingEntries {
     /** The only manifest of that serializer that holds a user's event. */
     public static final String EVENT_MANIFEST = "E";
 
-    /** The manifests in an entity's journal: its events and the two forms of its bookkeeping. */
+    /**
+     * The serializer manifests that occur in an entity's journal: one for its events, and two for the entries that hold
+     * its stored replies, messages and reminders.
+     */
     private static final Set<String> ENTITY_MANIFESTS = Set.of(EVENT_MANIFEST, "K", "M");
 
     private BookkeepingEntries() {}
@@ -31,9 +34,9 @@ public final class BookkeepingEntries {
     }
 
     /**
-     * Returns whether an entity wrote this entry, so that no sequence number before it was skipped: an entity makes one
-     * write at a time and stops if it fails. Other persistent actors may continue, which leaves the numbers of rejected
-     * events unused.
+     * Returns whether a Muster entity wrote this journal entry. If so, a missing sequence number before it means data
+     * loss, because an entity makes one write at a time and stops if it fails. Other persistent actors may continue
+     * after a rejected event, which leaves its number unused.
      */
     public static boolean isWrittenByEntity(@Nullable Integer serializerId, @Nullable String manifest) {
         return serializerId != null

@@ -19,7 +19,8 @@ public final class HeldEpochs {
     /** Records a newly acquired epoch. If several readers acquire the fence, the highest epoch wins. */
     public synchronized void recordAcquired(String persistenceId, long epoch) {
         if (epochOf(persistenceId) < epoch) {
-            // A put alone would keep the old key instance, which may belong to a previous activation of the entity.
+            // Remove first, so that the weak map uses the caller's string as its key. A put alone would keep the old
+            // string, which may belong to a previous activation of the entity and be garbage collected.
             epochs.remove(persistenceId);
             epochs.put(persistenceId, new EpochAndRevision(epoch, 0));
         }
@@ -37,7 +38,10 @@ public final class HeldEpochs {
                 persistenceId, (id, held) -> new EpochAndRevision(held.epoch(), Math.max(held.revision(), revision)));
     }
 
-    /** Returns the highest confirmed revision, or 0. A store that has a lower one has lost writes. */
+    /**
+     * Returns the highest revision that the store has returned or acknowledged for an id, or 0 if there is none. If the
+     * store later has a lower one, it has lost writes.
+     */
     public synchronized long confirmedRevision(String persistenceId) {
         EpochAndRevision held = epochs.get(persistenceId);
         return held == null ? 0 : held.revision();

@@ -28,7 +28,10 @@ public final class LostWriteRegistry implements Extension {
     private static final Logger LOG = OneLineLogger.of(LostWriteRegistry.class);
     private static final Id ID = new Id();
     private static final String ACCEPT_ALL = "*";
-    /** Further losses still fail their operation, and are logged each time that they are found. */
+    /**
+     * The maximum number of losses that are remembered. Further losses still fail their operation, and are logged each
+     * time that they are found.
+     */
     private static final int MAX_TRACKED_LOSSES = 10_000;
 
     private final Set<String> accepted;
@@ -47,18 +50,19 @@ public final class LostWriteRegistry implements Extension {
 
     /** Returns whether the operator has accepted this loss. */
     public boolean isAccepted(LostWritesException loss) {
-        return accepted.contains(ACCEPT_ALL) || accepted.contains(loss.key());
+        return accepted.contains(ACCEPT_ALL) || accepted.contains(loss.acceptedLossesEntry());
     }
 
     /**
-     * Logs a loss, and raises the store fault unless the loss is accepted.
+     * Logs a loss of acknowledged writes, and marks the store as damaged unless the operator has accepted the loss in
+     * the configuration.
      *
      * @return whether the loss is accepted
      */
-    public synchronized boolean report(LostWritesException loss) {
+    public synchronized boolean reportAndCheckIfAccepted(LostWritesException loss) {
         if (isAccepted(loss)) {
-            if (loggedAsAccepted.size() >= MAX_TRACKED_LOSSES || loggedAsAccepted.add(loss.key())) {
-                LOG.warn("{}. Continuing, because {} accepts the loss.", loss.summary(), SETTING);
+            if (loggedAsAccepted.size() >= MAX_TRACKED_LOSSES || loggedAsAccepted.add(loss.acceptedLossesEntry())) {
+                LOG.warn("{}. Continuing, because {} accepts the loss.", loss.messageWithoutRemedy(), SETTING);
             }
             return true;
         }
@@ -77,7 +81,7 @@ public final class LostWriteRegistry implements Extension {
     public <T> CompletableFuture<T> reportLossOnFailure(CompletableFuture<T> write) {
         return write.whenComplete((result, failure) -> {
             if (failure != null && PluginFutures.unwrap(failure) instanceof LostWritesException loss) {
-                report(loss);
+                reportAndCheckIfAccepted(loss);
             }
         });
     }

@@ -19,8 +19,8 @@ public final class LostWritesException extends RuntimeException {
      * Creates the exception for a hole in the stored sequence numbers. Every node detects such a loss until the
      * operator accepts it in the configuration.
      */
-    public static LostWritesException ofHole(String persistenceId, long first, long last) {
-        String key = acceptanceKeyOf(persistenceId, last);
+    public static LostWritesException ofMissingSequenceNumbers(String persistenceId, long first, long last) {
+        String key = formatAcceptedLossesEntry(persistenceId, last);
         return new LostWritesException(
                 persistenceId,
                 formatSummary(persistenceId, "event", first, last),
@@ -29,12 +29,18 @@ public final class LostWritesException extends RuntimeException {
                         + " on all nodes. Then restart them.");
     }
 
-    /** Creates the exception for lost events that only this node's in-memory state reveals. */
+    /**
+     * Creates the exception for lost events that can be detected only by comparing the store with this node's memory,
+     * so that a restart hides the loss.
+     */
     public static LostWritesException ofEvents(String persistenceId, long first, long last) {
         return ofLossClearedByRestart(persistenceId, "event", first, last);
     }
 
-    /** Creates the exception for lost revisions of a durable state, which only this node's in-memory state reveals. */
+    /**
+     * Creates the exception for lost revisions of a durable state. They can be detected only by comparing the store
+     * with this node's memory, so a restart hides the loss.
+     */
     public static LostWritesException ofRevisions(String persistenceId, long first, long last) {
         return ofLossClearedByRestart(persistenceId, "revision", first, last);
     }
@@ -44,7 +50,7 @@ public final class LostWritesException extends RuntimeException {
         return new LostWritesException(
                 persistenceId,
                 formatSummary(persistenceId, noun, first, last),
-                acceptanceKeyOf(persistenceId, last),
+                formatAcceptedLossesEntry(persistenceId, last),
                 "Restore the data and restart this node. Restarting it without a restore accepts the loss.");
     }
 
@@ -53,7 +59,7 @@ public final class LostWritesException extends RuntimeException {
         return "The store has lost the acknowledged " + numbers + " of [" + persistenceId + "]";
     }
 
-    private static String acceptanceKeyOf(String persistenceId, long last) {
+    private static String formatAcceptedLossesEntry(String persistenceId, long last) {
         return persistenceId + "@" + last;
     }
 
@@ -62,12 +68,15 @@ public final class LostWritesException extends RuntimeException {
     }
 
     /** The message without the remedy. */
-    String summary() {
+    String messageWithoutRemedy() {
         return summary;
     }
 
-    /** The entry of {@link LostWriteRegistry#SETTING} that accepts this loss. */
-    String key() {
+    /**
+     * Returns the string that an operator adds to the setting {@link LostWriteRegistry#SETTING} to accept this loss and
+     * continue.
+     */
+    String acceptedLossesEntry() {
         return key;
     }
 }

@@ -2,7 +2,10 @@ package dev.muster.persistence.plugin;
 
 import dev.muster.persistence.Slices;
 
-/** The set of slices for which {@code slice % count == index}. */
+/**
+ * One of {@code count} interleaved subsets of the slices (hash buckets of persistence ids): those for which
+ * {@code slice % count == index}.
+ */
 public record SliceStripe(int index, int count) {
     public static final SliceStripe ALL = new SliceStripe(0, 1);
 

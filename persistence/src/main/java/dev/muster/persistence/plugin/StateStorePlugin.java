@@ -34,7 +34,10 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
         this.lostWrites = LostWriteRegistry.of(system);
     }
 
-    /** Acquires the fence of an id and returns its state, built with {@link #toGetObjectResult}. */
+    /**
+     * Locks out earlier writers of a persistence id by acquiring its fence, and returns its state, built with
+     * {@link #toGetObjectResult}.
+     */
     protected abstract CompletableFuture<GetObjectResult<Object>> acquireFenceAndRead(String persistenceId);
 
     /**

@@ -62,7 +62,10 @@ public final class WriterRegistry<V> {
         return registration.state();
     }
 
-    /** Returns the state of an id, or null if it has no writer on this node. */
+    /**
+     * Returns the journal's writer state for a persistence id, or null if no actor on this node is registered as its
+     * writer.
+     */
     public @Nullable V get(String persistenceId) {
         Registration<V> registration = writers.get(persistenceId);
         return registration == null ? null : registration.state();

@@ -25,7 +25,10 @@ final class EventLogQueries {
     /** A page ends once its payloads reach this size. */
     private static final int MAX_PAGE_BYTES = 8 << 20;
 
-    /** How many ordinals one query scans, which bounds its duration when few events match. */
+    /**
+     * How many consecutive positions (ordinals) of the event log one query scans, which bounds its duration when few
+     * events match.
+     */
     private static final int MAX_SCANNED_ORDINALS = 20_000;
 
     /**
@@ -35,7 +38,7 @@ final class EventLogQueries {
      */
     record EventFilter(String idPrefix, Slices slices, SliceStripe stripe) {}
 
-    /** A page of events, which contains every matching event up to the ordinal {@code readTo}. */
+    /** A page of events, which contains every matching event up to the log position {@code readTo}. */
     record LogPage(long readTo, List<EntityEvent<Object>> events) {}
 
     private EventLogQueries() {}
@@ -60,7 +63,10 @@ final class EventLogQueries {
         }
     }
 
-    /** Returns the highest ordinal ever assigned, or 0 if there is none. */
+    /**
+     * Returns the highest position in the global commit order (ordinal) ever assigned to an event, or 0 if there is
+     * none.
+     */
     static long highestOrdinal(JournalConnection db) throws SQLException {
         return db.queryLong("SELECT ordinal FROM store");
     }

@@ -25,8 +25,9 @@ import org.apache.pekko.serialization.Serialization;
  */
 final class EventTable {
     /**
-     * Walks an entity's chain backward, from its last event to the first whose sequence number is at most {@code ?2},
-     * or to a tombstone.
+     * A recursive query that follows an entity's events backward through their {@code previous} links. It starts at the
+     * last event and stops at the first whose sequence number is at most {@code ?2}, or at a deletion marker
+     * (tombstone).
      */
     private static final String WITH_CHAIN = """
             WITH RECURSIVE chain (ordinal, previous, sequence_nr, is_kept) AS (
@@ -39,8 +40,8 @@ final class EventTable {
             """;
 
     /**
-     * Walks a chain backward from the ordinal {@code ?1}, yielding at most {@code ?2} events and stopping above the
-     * ordinal {@code ?3}.
+     * A recursive query that follows an entity's events backward through their {@code previous} links, starting at the
+     * row with ordinal {@code ?1}. It yields at most {@code ?2} rows and stops above the ordinal {@code ?3}.
      */
     private static final String WITH_OLDER = """
             WITH RECURSIVE older (ordinal, previous) AS (
@@ -67,14 +68,16 @@ final class EventTable {
     record ReplayRange(String persistenceId, long fromSequenceNr, long toSequenceNr, long maxEvents) {}
 
     /**
-     * The ordinals at which a deletion leaves {@link Tombstones}.
+     * The rows of the event table, identified by ordinal, that a deletion turns into deletion markers
+     * ({@link Tombstones}).
      *
-     * @param lastEntry the last entry to delete; 0 if there is none
-     * @param lastEvent the last event among the deleted entries, counting earlier deletions; 0 if there is none
+     * @param lastEntry the last row to delete, which may be an event or a stored reply, message or reminder; 0 if there
+     *     is none
+     * @param lastEvent the last of the deleted rows that is an event, counting earlier deletions; 0 if there is none
      */
     record DeletionPlan(long lastEntry, long lastEvent) {}
 
-    /** An entity's primary key, and the ordinal and sequence number of its last event. */
+    /** An entity's primary key, and the position in the event table (ordinal) and sequence number of its last event. */
     private record ChainTail(long entity, long ordinal, long sequenceNr) {}
 
     private EventTable() {}
@@ -93,7 +96,7 @@ final class EventTable {
     /** Appends events of one entity, after checking that the writer holds its fence. */
     static void insert(JournalConnection db, String persistenceId, EventFence heldFence, List<SerializedEvent> events)
             throws SQLException {
-        ChainTail tail = checkFenceAndReadTail(db, persistenceId, heldFence);
+        ChainTail tail = checkFenceAndLocateLastEvent(db, persistenceId, heldFence);
         for (SerializedEvent event : events) {
             requireHigherSequenceNr(tail, event.event());
             long ordinal = db.nextOrdinal();
@@ -107,30 +110,36 @@ final class EventTable {
                 tail.entity());
     }
 
-    /** Returns the ordinal of the entity's last entry up to a sequence number, or 0 if no such entry remains. */
-    static long findOrdinal(JournalConnection db, String persistenceId, long toSequenceNr) throws SQLException {
+    /**
+     * Returns the position in the event table (ordinal) of the entity's last row whose sequence number is at most
+     * {@code toSequenceNr}, or 0 if no such row remains.
+     */
+    static long findLastOrdinalUpTo(JournalConnection db, String persistenceId, long toSequenceNr) throws SQLException {
         return db.queryLong(
                 WITH_CHAIN + "SELECT ordinal FROM chain WHERE sequence_nr <= ?2", persistenceId, toSequenceNr);
     }
 
     /**
-     * Makes an entity continue from a higher sequence number by renumbering its last event. The same transaction must
-     * delete that event. Its ordinal stays, so a reader that has passed it sees no change. Does nothing for an entity
-     * without events.
+     * Makes an entity's future events continue after a higher sequence number, by giving its last event that number.
+     * The same transaction must delete that event. The event keeps its position in the event log, so a reader that has
+     * passed it sees no change. Does nothing for an entity without events.
      */
     static void advanceSequenceNr(JournalConnection db, String persistenceId, EventFence heldFence, long sequenceNr)
             throws SQLException {
-        ChainTail tail = checkFenceAndReadTail(db, persistenceId, heldFence);
+        ChainTail tail = checkFenceAndLocateLastEvent(db, persistenceId, heldFence);
         if (tail.ordinal() > 0 && tail.sequenceNr() < sequenceNr) {
             db.update("UPDATE event SET sequence_nr = ? WHERE ordinal = ?", sequenceNr, tail.ordinal());
             db.update("UPDATE entity SET last_sequence_nr = ? WHERE entity = ?", sequenceNr, tail.entity());
         }
     }
 
-    /** Locates the deletion of an entity's entries up to a sequence number. */
+    /**
+     * Finds the rows at which deleting an entity's events up to a sequence number must leave deletion markers. Changes
+     * nothing.
+     */
     static DeletionPlan planDeletion(JournalConnection db, String persistenceId, long toSequenceNr)
             throws SQLException {
-        long lastEntry = findOrdinal(db, persistenceId, toSequenceNr);
+        long lastEntry = findLastOrdinalUpTo(db, persistenceId, toSequenceNr);
         long lastEvent = db.queryLong(
                 """
                 WITH RECURSIVE back (ordinal, previous, is_event) AS (
@@ -144,27 +153,27 @@ final class EventTable {
     }
 
     /**
-     * Carries out one batch of a deletion. The first batch writes the tombstones, so all entries count as deleted from
-     * then on. Each tombstone points to the rows that remain to be removed.
+     * Deletes one batch of an entity's events. The first batch writes the deletion markers (tombstones), so all the
+     * events count as deleted from then on. Each marker points to the rows that later batches still have to remove.
      *
      * @return whether the deletion is complete
      */
-    static boolean deleteNextBatch(JournalConnection db, String persistenceId, long heldEpoch, DeletionPlan plan)
-            throws SQLException {
-        checkFenceAndReadTail(db, persistenceId, new EventFence(heldEpoch, 0));
+    static boolean deleteBatchAndCheckIfDone(
+            JournalConnection db, String persistenceId, long heldEpoch, DeletionPlan plan) throws SQLException {
+        checkFenceAndLocateLastEvent(db, persistenceId, new EventFence(heldEpoch, 0));
         if (plan.lastEntry() != plan.lastEvent()) {
             db.update("UPDATE event SET adapter_manifest = ? WHERE ordinal = ?", Tombstones.SILENT, plan.lastEntry());
-            boolean isTailRemoved = tombstoneAndRemoveBatch(db, plan.lastEntry(), plan.lastEvent());
-            return tombstoneAndRemoveBatch(db, plan.lastEvent(), 0) && isTailRemoved;
+            boolean isTailRemoved = tombstoneRemoveBatchAndCheckIfDone(db, plan.lastEntry(), plan.lastEvent());
+            return tombstoneRemoveBatchAndCheckIfDone(db, plan.lastEvent(), 0) && isTailRemoved;
         }
-        return tombstoneAndRemoveBatch(db, plan.lastEvent(), 0);
+        return tombstoneRemoveBatchAndCheckIfDone(db, plan.lastEvent(), 0);
     }
 
     /**
-     * Turns a row into a tombstone and removes one batch of the rows between it and {@code floorOrdinal}. Returns
-     * whether none are left.
+     * Turns a row into a deletion marker (tombstone), and removes one batch of the entity's older rows above
+     * {@code floorOrdinal}. Returns true if no such rows are left.
      */
-    private static boolean tombstoneAndRemoveBatch(JournalConnection db, long ordinal, long floorOrdinal)
+    private static boolean tombstoneRemoveBatchAndCheckIfDone(JournalConnection db, long ordinal, long floorOrdinal)
             throws SQLException {
         long remainingOrdinal = db.queryLong(
                 WITH_OLDER + "SELECT previous FROM older ORDER BY ordinal LIMIT 1",
@@ -192,11 +201,11 @@ final class EventTable {
             JournalConnection db, Serialization serialization, ReplayRange range, Consumer<PersistentRepr> consumer)
             throws SQLException {
         requireNewestSnapshot(db, range);
-        replayRemaining(db, serialization, range, consumer);
+        replaySkippingDeleted(db, serialization, range, consumer);
     }
 
     /** Passes the events in a range to a consumer, in order, silently skipping deleted ones. */
-    static void replayRemaining(
+    static void replaySkippingDeleted(
             JournalConnection db, Serialization serialization, ReplayRange range, Consumer<PersistentRepr> consumer)
             throws SQLException {
         try (ResultSet rows = db.query(
@@ -217,7 +226,10 @@ final class EventTable {
         }
     }
 
-    /** Looks for deleted events only if a newer snapshot exists, which is rare. */
+    /**
+     * Fails if events that the replay needs were deleted in favor of a newer snapshot than the one the entity loaded.
+     * It searches for deleted events only if such a snapshot exists, which is rare.
+     */
     private static void requireNewestSnapshot(JournalConnection db, ReplayRange range) throws SQLException {
         long snapshot = db.queryLong(
                 "SELECT max(sequence_nr) FROM snapshot WHERE persistence_id = ? AND sequence_nr >= ?",
@@ -236,12 +248,12 @@ final class EventTable {
     }
 
     /**
-     * Checks the writer's fence and returns the end of the entity's chain, creating the entity row if necessary. Fails
-     * if the chain ends before a sequence number that was confirmed to the writer. Also fails if the epochs differ,
-     * which means that another journal has acquired the fence or the file was replaced by an older copy.
+     * Checks that the writer still owns the entity, and returns the position of the entity's last event, creating the
+     * entity row if necessary. Fails if events that were acknowledged to the writer are missing. Also fails if the
+     * fence epochs differ, which means that another journal has taken over or the file was replaced by an older copy.
      */
-    private static ChainTail checkFenceAndReadTail(JournalConnection db, String persistenceId, EventFence heldFence)
-            throws SQLException {
+    private static ChainTail checkFenceAndLocateLastEvent(
+            JournalConnection db, String persistenceId, EventFence heldFence) throws SQLException {
         try (ResultSet stored = db.query(
                 "SELECT epoch, entity, last_ordinal, last_sequence_nr FROM entity WHERE persistence_id = ?",
                 persistenceId)) {

@@ -8,12 +8,15 @@ import java.util.UUID;
  * the tokens written before it was made. The table is created with the first token, and earlier releases ignore it.
  */
 final class FileMarkers {
-    /** How many markers are retained. Each node start writes one, which is needed only while that node joins. */
+    /**
+     * How many of the random tokens are kept in the file. Each node writes one when it starts, and needs it only while
+     * it joins the cluster.
+     */
     static final int MAX_MARKERS = 1000;
 
     private FileMarkers() {}
 
-    /** Inserts a new marker, deletes the oldest ones beyond the limit, and returns the new one. */
+    /** Writes a new random token into the journal file and returns it. Deletes the oldest tokens beyond the limit. */
     static String insertNew(JournalConnection db) throws SQLException {
         String marker = UUID.randomUUID().toString();
         db.execute("CREATE TABLE IF NOT EXISTS mark (number INTEGER PRIMARY KEY, text TEXT NOT NULL)");

@@ -23,13 +23,19 @@ import org.sqlite.SQLiteOpenMode;
 public final class JournalConnection implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(JournalConnection.class);
     private static final int NATIVE_BUSY_TIMEOUT_MILLIS = 250;
-    /** The write lock has no queue, so a process must poll often to get its turn. */
+    /**
+     * The delay between attempts to get SQLite's write lock. The lock has no queue, so a process must poll often to get
+     * its turn.
+     */
     private static final Duration LOCK_POLL_INTERVAL = Duration.ofNanos(500_000);
 
     private final SqliteSettings settings;
     private final SQLiteConnection connection;
     private final Map<String, PreparedStatement> prepared = new HashMap<>();
-    /** The last ordinal assigned in the current transaction, or 0 if none was. */
+    /**
+     * The last position in the global event order (ordinal) that the current transaction has assigned, or 0 if it has
+     * assigned none.
+     */
     private long lastOrdinal;
 
     /** A unit of work that reads or writes through a connection. */
@@ -50,7 +56,7 @@ public final class JournalConnection implements AutoCloseable {
      * @throws SQLException if that fails; the message gives the cause and the remedy
      */
     public static JournalConnection open(SqliteSettings settings) throws SQLException {
-        SqliteErrors.prepareFile(settings.file());
+        SqliteErrors.validatePathAndCreateFile(settings.file());
         return open(settings, new SQLiteConfig());
     }
 
@@ -97,7 +103,10 @@ public final class JournalConnection implements AutoCloseable {
         }
     }
 
-    /** Assigns the next event ordinal. Counting in memory is safe, because the transaction holds the write lock. */
+    /**
+     * Assigns the next position in the global event order (ordinal). Counting in memory is safe, because the
+     * transaction holds the write lock.
+     */
     long nextOrdinal() throws SQLException {
         if (lastOrdinal == 0) {
             lastOrdinal = queryLong("SELECT ordinal FROM store");
@@ -106,7 +115,10 @@ public final class JournalConnection implements AutoCloseable {
         return lastOrdinal;
     }
 
-    /** Commits the transaction, together with the last assigned ordinal so that ordinals are never reused. */
+    /**
+     * Commits the transaction. It also stores the last event position (ordinal) that the transaction assigned, so that
+     * positions are never reused.
+     */
     void commit() throws SQLException {
         if (lastOrdinal > 0) {
             update("UPDATE store SET ordinal = ?", lastOrdinal);
@@ -183,7 +195,10 @@ public final class JournalConnection implements AutoCloseable {
         return cached;
     }
 
-    /** Verifies that the file is a compatible journal before changing anything in it. */
+    /**
+     * Opens and configures a connection, and creates or migrates the schema. It verifies that the file is a compatible
+     * journal before changing anything in it.
+     */
     private static JournalConnection connect(SqliteSettings settings, SQLiteConfig config) throws SQLException {
         SQLiteConnection connection = SqliteConnections.open(settings.file(), config);
         try {

@@ -12,8 +12,9 @@ import java.util.List;
  */
 final class LegacyEventMigration {
     /**
-     * The old schema kept the highest deleted sequence number in the fence table. It becomes a tombstone, which is an
-     * event row without a payload.
+     * Copies the old events into the new table and drops the old tables. The old schema kept each entity's highest
+     * deleted sequence number in the {@code fence} table; it becomes a deletion marker, which is an event row without a
+     * payload.
      */
     private static final List<String> MIGRATION_STATEMENTS = List.of(
             """

@@ -29,7 +29,7 @@ final class NativeLibrary {
         if (isLoaded) {
             return;
         }
-        boolean isRedirected = redirectIfNeeded(journalDirectory);
+        boolean isRedirected = redirectTempDirectoryIfUnusable(journalDirectory);
         try {
             SQLiteJDBCLoader.initialize();
             isLoaded = true;
@@ -47,7 +47,7 @@ final class NativeLibrary {
      * The driver reads the directory only from a JVM-wide property, so this is a last resort that applies only while
      * loading.
      */
-    private static boolean redirectIfNeeded(Path journalDirectory) throws SQLException {
+    private static boolean redirectTempDirectoryIfUnusable(Path journalDirectory) throws SQLException {
         if (System.getProperty(LIBRARY_PATH_PROPERTY) != null) {
             return false;
         }
@@ -73,7 +73,10 @@ final class NativeLibrary {
                 + TMPDIR_PROPERTY + "=DIRECTORY");
     }
 
-    /** On a file system that is mounted with noexec, no file is executable, whatever its permissions are. */
+    /**
+     * Returns whether an executable file can be created in the directory. On a file system that is mounted with noexec,
+     * no file is executable, whatever its permissions are.
+     */
     private static boolean allowsExecutables(Path directory) {
         try {
             Path probe = Files.createTempFile(directory, "muster-", ".probe");

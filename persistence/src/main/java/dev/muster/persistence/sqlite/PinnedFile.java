@@ -24,12 +24,15 @@ final class PinnedFile implements AutoCloseable {
     private static final List<String> SUFFIXES = List.of("", "-wal", "-shm");
 
     private final SqliteSettings settings;
-    /** Empty until the first connection. */
+    /**
+     * The database, {@code -wal} and {@code -shm} files with their inodes, as found when the first connection was
+     * opened. Empty until then.
+     */
     private volatile List<TrackedFile> trackedFiles = List.of();
 
     private @Nullable JournalConnection pinningConnection;
 
-    /** One of the journal's files, and the file key that identifies it regardless of its name. */
+    /** The path of one of the journal's files, and the identity (inode) that the file had when it was first opened. */
     private record TrackedFile(Path path, Object key) {}
 
     PinnedFile(SqliteSettings settings) {
@@ -49,10 +52,10 @@ final class PinnedFile implements AutoCloseable {
         if (trackedFiles.isEmpty()) {
             trackedFiles = findExistingFiles();
         }
-        requireInPlace();
+        requireNotMovedOrReplaced();
         JournalConnection opened = JournalConnection.openExisting(settings);
         try {
-            requireInPlace();
+            requireNotMovedOrReplaced();
             return opened;
         } catch (SQLException displaced) {
             opened.close();
@@ -65,11 +68,11 @@ final class PinnedFile implements AutoCloseable {
      *
      * @throws SQLException if a file was moved, deleted or replaced; the message gives the remedy
      */
-    void requireInPlace() throws SQLException {
+    void requireNotMovedOrReplaced() throws SQLException {
         for (TrackedFile tracked : trackedFiles) {
             Object currentKey = fileKeyOf(tracked.path());
             if (!tracked.key().equals(currentKey)) {
-                throw new SQLException(describeDisplacement(tracked.path(), currentKey == null));
+                throw new SQLException(describeMovedOrReplacedFile(tracked.path(), currentKey == null));
             }
         }
     }
@@ -77,7 +80,7 @@ final class PinnedFile implements AutoCloseable {
     /** Returns a fault if a file was moved, deleted or replaced. */
     Optional<StoreFault> fault() {
         try {
-            requireInPlace();
+            requireNotMovedOrReplaced();
             return Optional.empty();
         } catch (SQLException displaced) {
             return Optional.of(
@@ -107,7 +110,7 @@ final class PinnedFile implements AutoCloseable {
         return List.copyOf(existing);
     }
 
-    private String describeDisplacement(Path path, boolean isMissing) {
+    private String describeMovedOrReplacedFile(Path path, boolean isMissing) {
         String file = "The journal file [" + settings.file() + "] ";
         String companion = path.equals(settings.file()) ? "" : "has lost its companion file [" + path + "], which ";
         return file
@@ -118,7 +121,10 @@ final class PinnedFile implements AutoCloseable {
                                 + "all nodes, remove its -wal and -shm files, and start them on the new file.");
     }
 
-    /** Returns null if the file does not exist. On a file system without file keys, all files get the same key. */
+    /**
+     * Returns the identity (inode) of the file at a path, or null if there is no such file. On a file system that
+     * provides no identities, all files get the same value.
+     */
     private static @Nullable Object fileKeyOf(Path path) throws SQLException {
         try {
             Object key = Files.readAttributes(path, BasicFileAttributes.class).fileKey();

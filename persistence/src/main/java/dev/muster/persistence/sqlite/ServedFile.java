@@ -11,10 +11,13 @@ import java.util.concurrent.CompletionStage;
  * copies of it: each node writes a random marker into the file, and the other looks for it. Thread safe.
  */
 public final class ServedFile implements AutoCloseable {
-    /** Caps the entity count so that the query stays fast. */
+    /** The number of entities at which counting stops, so that the query stays fast. */
     private static final int MAX_COUNTED = 100_000;
 
-    /** Excludes Muster's internal ids, which have a space before the bar. Entity type names cannot contain a space. */
+    /**
+     * Counts the entities that have stored data, up to a limit. It excludes Muster's internal persistence ids, which
+     * start with "muster" and a space; entity type names cannot contain a space.
+     */
     private static final String COUNT_ENTITIES =
             "SELECT count(*) FROM (SELECT persistence_id FROM (SELECT persistence_id FROM entity"
                     + " UNION ALL SELECT persistence_id FROM state) WHERE persistence_id NOT GLOB 'muster *' LIMIT ?)";

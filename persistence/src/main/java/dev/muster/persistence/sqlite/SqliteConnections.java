@@ -29,8 +29,8 @@ public final class SqliteConnections {
         Path directory = absolute.getParent();
         NativeLibrary.load(directory == null ? absolute : directory);
         Properties properties = config.toProperties();
-        // Otherwise the driver runs an extra statement after each insert. Older drivers have no setter for this
-        // property.
+        // Disable the retrieval of generated keys, for which the driver runs an extra statement after each insert.
+        // Older drivers have no setter for this property.
         properties.setProperty("jdbc.get_generated_keys", "false");
         return JDBC.createConnection(JDBC.PREFIX + pathOrUri, properties);
     }

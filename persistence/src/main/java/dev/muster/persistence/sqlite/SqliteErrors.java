@@ -54,7 +54,7 @@ final class SqliteErrors {
      * Creates the directory and the file if they are missing. Gives specific errors where SQLite would report only
      * "unable to open".
      */
-    static void prepareFile(Path file) throws SQLException {
+    static void validatePathAndCreateFile(Path file) throws SQLException {
         Path directory = file.getParent();
         if (directory == null || Files.isDirectory(file)) {
             throw new SQLException("The journal file [" + file + "] is a directory; name a file inside it.");
@@ -85,8 +85,8 @@ final class SqliteErrors {
     }
 
     /**
-     * SQLite would delete a write-ahead log whose database is missing or empty, and with it every write that was not
-     * yet checkpointed.
+     * Rejects a write-ahead log that has content although its database is missing or empty. SQLite would delete that
+     * log, and with it every write that was not yet checkpointed.
      */
     private static void requireNoOrphanedWal(Path file) throws SQLException {
         Path walFile = JournalFiles.walPathOf(file);
@@ -98,8 +98,8 @@ final class SqliteErrors {
     }
 
     /**
-     * Returns 0 for a missing file, because the last process to close the database deletes the write-ahead log at any
-     * moment.
+     * Returns the size of a file, or 0 if it is missing. That is not an error, because the last process to close the
+     * database may delete the write-ahead log at any moment.
      */
     private static long sizeOf(Path file) throws SQLException {
         try {

@@ -19,7 +19,7 @@ final class SqliteFaultTracker {
      * Records a successful commit, and returns whether that cleared a fault. It never clears {@code DAMAGED}, because
      * the damage may be elsewhere in the file.
      */
-    synchronized boolean recordSuccess() {
+    synchronized boolean recordSuccessAndCheckIfFaultCleared() {
         boolean isCleared = hasTransientFault();
         if (isCleared) {
             fault = null;
@@ -28,7 +28,7 @@ final class SqliteFaultTracker {
     }
 
     /** Records a failure of the file or its disk, and returns whether the kind of fault has changed. */
-    synchronized boolean recordFailure(SQLException cause) {
+    synchronized boolean recordFailureAndCheckIfKindChanged(SQLException cause) {
         StoreFault previous = fault;
         if (previous == null || previous.kind() != Kind.DAMAGED) {
             fault = new StoreFault(SqliteErrors.faultKindOf(cause), String.valueOf(cause.getMessage()));

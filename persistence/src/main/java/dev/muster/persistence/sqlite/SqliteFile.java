@@ -45,7 +45,7 @@ public final class SqliteFile {
                 db.execute("ROLLBACK");
                 identity = db.storeIdentity();
             }
-            SqliteWitness.dropIfUnused(file);
+            SqliteWitness.dropClusterRecordsIfFileUnused(file);
             if (OwnerOnlyFiles.isWorldReadable(file)) {
                 LOG.warn(
                         "The journal [{}] is readable by every user of this machine; make it private "

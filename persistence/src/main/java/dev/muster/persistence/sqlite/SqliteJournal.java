@@ -38,7 +38,8 @@ public final class SqliteJournal extends AsyncWriteJournal {
     private final SqliteStore store = SqliteStore.open(context().system());
     private final LostWriteRegistry lostWrites = LostWriteRegistry.of(context().system());
     /**
-     * For each id, the epoch that this journal acquired and the highest sequence number that the file has confirmed.
+     * For each persistence id, the fence epoch that this journal acquired and the highest sequence number that it has
+     * seen committed.
      */
     private final WriterRegistry<AtomicReference<EventFence>> fences =
             new WriterRegistry<>(context(), metrics, id -> new AtomicReference<>(EventFence.NONE));
@@ -54,7 +55,7 @@ public final class SqliteJournal extends AsyncWriteJournal {
 
     @Override
     public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> messages) {
-        return new SerializedWrites(messages, serialization, metrics).storeWith(this::storeEvents);
+        return new SerializedWrites(messages, serialization, metrics).storeWith(this::storeEventsOrFail);
     }
 
     @Override
@@ -62,7 +63,7 @@ public final class SqliteJournal extends AsyncWriteJournal {
     public Future<@Nullable Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
         EventFence held = heldFenceOf(persistenceId).get();
         CompletableFuture<Boolean> deletion = store.read(db -> EventTable.planDeletion(db, persistenceId, toSequenceNr))
-                .thenCompose(plan -> deleteInBatches(persistenceId, held, toSequenceNr, plan));
+                .thenCompose(plan -> deleteInBatchesOrFail(persistenceId, held, toSequenceNr, plan));
         return PluginFutures.toScalaVoid(
                 SerializedWrites.recordMetrics(metrics, lostWrites.reportLossOnFailure(deletion), 0));
     }
@@ -90,7 +91,7 @@ public final class SqliteJournal extends AsyncWriteJournal {
                 }));
     }
 
-    private CompletableFuture<Boolean> storeEvents(String persistenceId, List<SerializedEvent> events) {
+    private CompletableFuture<Boolean> storeEventsOrFail(String persistenceId, List<SerializedEvent> events) {
         AtomicReference<EventFence> fence = heldFenceOf(persistenceId);
         EventFence held = Objects.requireNonNull(fence.get());
         EventFence after =
@@ -108,19 +109,19 @@ public final class SqliteJournal extends AsyncWriteJournal {
 
     /**
      * Deletes an event and all earlier ones. Each batch has its own transaction, so that other writers can run in
-     * between.
+     * between. Completes with true or fails.
      */
-    private CompletableFuture<Boolean> deleteInBatches(
+    private CompletableFuture<Boolean> deleteInBatchesOrFail(
             String persistenceId, EventFence held, long toSequenceNr, EventTable.DeletionPlan plan) {
         return store.write(db -> {
                     if (toSequenceNr < Long.MAX_VALUE) {
                         EventTable.advanceSequenceNr(db, persistenceId, held, toSequenceNr);
                     }
-                    return EventTable.deleteNextBatch(db, persistenceId, held.epoch(), plan);
+                    return EventTable.deleteBatchAndCheckIfDone(db, persistenceId, held.epoch(), plan);
                 })
                 .thenCompose(isDone -> isDone
                         ? CompletableFuture.completedFuture(true)
-                        : deleteInBatches(persistenceId, held, toSequenceNr, plan));
+                        : deleteInBatchesOrFail(persistenceId, held, toSequenceNr, plan));
     }
 
     private AtomicReference<EventFence> heldFenceOf(String persistenceId) {

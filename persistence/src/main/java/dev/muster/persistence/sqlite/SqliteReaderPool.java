@@ -29,7 +29,8 @@ final class SqliteReaderPool implements AutoCloseable {
     private final ThreadPoolExecutor threads;
     private final Deque<JournalConnection> idleConnections = new ArrayDeque<>();
     /**
-     * Guarded by {@link #idleConnections}. A read that outlives the wait of {@link #close} closes its own connection.
+     * Whether the pool is closed, in which case a read that finishes late closes its connection instead of returning
+     * it. Guarded by {@link #idleConnections}.
      */
     private boolean isClosed;
 
@@ -100,12 +101,13 @@ final class SqliteReaderPool implements AutoCloseable {
     }
 
     /**
-     * Only corruption is recorded as a fault here, because it is permanent and may show only on reads. The next write
-     * detects any other fault.
+     * Adds the cause and remedy to a read error, and records a store fault if the file is corrupt. Only corruption is
+     * recorded here, because it is permanent and may show only on reads. The next write detects any other fault.
      */
     private SQLException explainAndRecordDamage(SQLException failed) {
         SQLException explained = SqliteErrors.withExplanation(settings.file(), failed);
-        if (SqliteErrors.faultKindOf(explained) == StoreFault.Kind.DAMAGED && faultTracker.recordFailure(explained)) {
+        if (SqliteErrors.faultKindOf(explained) == StoreFault.Kind.DAMAGED
+                && faultTracker.recordFailureAndCheckIfKindChanged(explained)) {
             LOG.error("Failed to read the journal [{}]", settings.file(), explained);
         }
         return explained;

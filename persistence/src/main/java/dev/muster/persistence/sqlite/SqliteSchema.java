@@ -9,7 +9,10 @@ final class SqliteSchema {
     /** The schema version that this release reads and writes. */
     static final int VERSION = 3;
 
-    /** "Must" in ASCII. It distinguishes Muster's journals from other SQLite databases. */
+    /**
+     * The {@code application_id} in the file's header, which is "Must" in ASCII. It distinguishes Muster's journals
+     * from other SQLite databases.
+     */
     private static final int APPLICATION_ID = 0x4d757374;
 
     /** The tables of version 1 that are still in use. */
@@ -28,7 +31,7 @@ final class SqliteSchema {
                 metadata BLOB,
                 PRIMARY KEY (persistence_id, sequence_nr))""");
 
-    /** Added in version 2. */
+    /** Creates the table of durable states, which was added in schema version 2. */
     private static final String V2_STATE_TABLE = """
             CREATE TABLE state (
                 persistence_id TEXT NOT NULL PRIMARY KEY,
@@ -69,7 +72,10 @@ final class SqliteSchema {
                 metadata_manifest TEXT,
                 metadata BLOB)""");
 
-    /** A single statement gives a consistent view while another process may be creating the tables. */
+    /**
+     * Reads the schema version, the application id and the number of schema objects. A single statement gives a
+     * consistent view while another process may be creating the tables.
+     */
     private static final String SELECT_HEADER = """
             SELECT (SELECT user_version FROM pragma_user_version),
                 (SELECT application_id FROM pragma_application_id),
@@ -100,7 +106,10 @@ final class SqliteSchema {
         }
     }
 
-    /** The rollback may fail, because SQLite rolls back by itself after some errors, such as a full disk. */
+    /**
+     * Rolls back after an error, and attaches a failure of the rollback to that error. The rollback may fail because
+     * SQLite rolls back by itself after some errors, such as a full disk.
+     */
     private static void rollBack(JournalConnection db, SQLException cause) {
         try {
             db.execute("ROLLBACK");

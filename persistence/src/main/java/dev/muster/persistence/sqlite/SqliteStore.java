@@ -23,7 +23,7 @@ public final class SqliteStore implements AutoCloseable {
     private final SqliteFaultTracker faultTracker = new SqliteFaultTracker();
     private final SqliteWriter writer;
     private final SqliteReaderPool readers;
-    /** Guarded by {@link #OPEN_STORES}. */
+    /** The number of users that have opened this store and not yet closed it. Guarded by {@link #OPEN_STORES}. */
     private int referenceCount;
 
     private SqliteStore(SqliteSettings settings) {
@@ -77,13 +77,13 @@ public final class SqliteStore implements AutoCloseable {
     }
 
     /**
-     * Checks whether the file contains one of the {@link FileMarkers}. Fails if the file is unreadable or was moved or
-     * replaced.
+     * Checks whether the file contains a random token that another node wrote to prove that both share the file (see
+     * {@link FileMarkers}). Fails if the file is unreadable or was moved or replaced.
      */
     public CompletableFuture<Boolean> hasMarker(String marker) {
         return read(db -> {
             boolean isPresent = FileMarkers.contains(db, marker);
-            file.requireInPlace();
+            file.requireNotMovedOrReplaced();
             return isPresent;
         });
     }

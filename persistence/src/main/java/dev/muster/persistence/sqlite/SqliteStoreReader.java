@@ -85,7 +85,7 @@ public final class SqliteStoreReader extends StoreReader {
         EventTable.ReplayRange range =
                 new EventTable.ReplayRange(persistenceId, fromSequenceNr, toSequenceNr, Long.MAX_VALUE);
         await(store.read(db -> {
-            EventTable.replayRemaining(db, serialization, range, withDeadline(consumer));
+            EventTable.replaySkippingDeleted(db, serialization, range, withDeadline(consumer));
             return true;
         }));
     }

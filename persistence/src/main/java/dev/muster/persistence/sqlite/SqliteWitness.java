@@ -44,7 +44,7 @@ public final class SqliteWitness implements Witness, AutoCloseable {
      * Drops all cluster records if no process has the file open. In that case all recorded members have stopped, and
      * their successors may have different addresses.
      */
-    public static void dropIfUnused(Path file) throws SQLException {
+    public static void dropClusterRecordsIfFileUnused(Path file) throws SQLException {
         SQLiteConfig exclusive = new SQLiteConfig();
         exclusive.setLockingMode(SQLiteConfig.LockingMode.EXCLUSIVE);
         exclusive.setBusyTimeout(0);
@@ -58,7 +58,10 @@ public final class SqliteWitness implements Witness, AutoCloseable {
         }
     }
 
-    /** Runs on the writer thread, so that the read sees every write submitted before it. */
+    /**
+     * Reads the cluster's membership record. It runs on the writer thread, so that it sees every write submitted before
+     * it.
+     */
     @Override
     public CompletionStage<ClusterRecord> read() {
         return store.write(this::readRecord);

@@ -43,7 +43,7 @@ final class SqliteWriter implements AutoCloseable {
     private final BlockingQueue<WriteTask<?>> queue;
     private final Thread thread;
     private boolean isClosed;
-    /** Accessed only by the writer thread. */
+    /** The write connection, or null until the next transaction opens one. Accessed only by the writer thread. */
     private @Nullable JournalConnection connection;
 
     SqliteWriter(SqliteSettings settings, PinnedFile file, SqliteFaultTracker faultTracker) {
@@ -128,9 +128,9 @@ final class SqliteWriter implements AutoCloseable {
      */
     private void runIdleChecks() {
         try {
-            file.requireInPlace();
+            file.requireNotMovedOrReplaced();
         } catch (SQLException displaced) {
-            if (faultTracker.recordFailure(displaced)) {
+            if (faultTracker.recordFailureAndCheckIfKindChanged(displaced)) {
                 LOG.warn("The journal [{}] does not accept writes", settings.file(), displaced);
             }
             return;
@@ -171,7 +171,7 @@ final class SqliteWriter implements AutoCloseable {
             batch.clear();
             return;
         }
-        if (faultTracker.recordSuccess()) {
+        if (faultTracker.recordSuccessAndCheckIfFaultCleared()) {
             LOG.info("The journal [{}] accepts writes again", settings.file());
         }
         batch.forEach(WriteTask::complete);
@@ -179,9 +179,12 @@ final class SqliteWriter implements AutoCloseable {
         checkpointIfDue();
     }
 
-    /** Fails and removes every task, or only those past their deadline if the cause is a lock. */
+    /**
+     * Fails the tasks of a batch whose transaction failed, and removes them from it. If the cause is a locked database,
+     * tasks that have not reached their deadline stay in the batch to be retried.
+     */
     private void failUnretryableTasks(List<WriteTask<?>> batch, SQLException cause) {
-        if (faultTracker.recordFailure(cause)) {
+        if (faultTracker.recordFailureAndCheckIfKindChanged(cause)) {
             LOG.warn(
                     "Failed to commit a transaction to the journal [{}]; it contained {} writes",
                     settings.file(),
@@ -211,14 +214,14 @@ final class SqliteWriter implements AutoCloseable {
      * rare.
      */
     private void runAndCommit(JournalConnection db, List<WriteTask<?>> batch) throws SQLException {
-        if (!tryRunAll(db, batch)) {
+        if (!tryRunAllTasks(db, batch)) {
             db.execute("ROLLBACK");
             db.begin(deadlineNanos(batch.get(0)));
             for (WriteTask<?> task : batch) {
                 task.runInSavepoint(db);
             }
         }
-        file.requireInPlace();
+        file.requireNotMovedOrReplaced();
         db.commit();
     }
 
@@ -226,7 +229,7 @@ final class SqliteWriter implements AutoCloseable {
         return task.queuedNanos + settings.busyTimeout().toNanos();
     }
 
-    private static boolean tryRunAll(JournalConnection db, List<WriteTask<?>> batch) throws SQLException {
+    private static boolean tryRunAllTasks(JournalConnection db, List<WriteTask<?>> batch) throws SQLException {
         for (WriteTask<?> task : batch) {
             task.run(db);
             if (task.failure != null) {

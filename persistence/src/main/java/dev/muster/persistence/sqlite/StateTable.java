@@ -18,7 +18,10 @@ final class StateTable {
     /** A newly acquired epoch, with the revision and state that were read in the same statement. */
     record FencedState(long epoch, long revision, SerializedValue state) {}
 
-    /** A state that replaces the one with the previous revision. */
+    /**
+     * The values of a write to the state table. The write is accepted only if {@code revision} is the stored revision
+     * plus one.
+     */
     record StateRow(String persistenceId, long revision, long timestampMillis, SerializedValue state) {}
 
     private StateTable() {}

@@ -1,15 +1,19 @@
 package dev.muster.persistence.sqlite;
 
 /**
- * A row of the event table without a payload is a tombstone: it and all earlier entries of its entity are deleted.
+ * A row of the event table without a payload is a deletion marker (tombstone): it and all earlier rows of its entity
+ * are deleted.
  *
- * <p>A reader of the event log sees a tombstone as a gap if its offset lies before it. A gap must mean that an event
- * was missed, so that tombstone has to take the place of the last deleted <em>event</em>. When the last deleted entry
- * is bookkeeping instead, the deletion leaves up to two: one at the last deleted event, if there is any, and a silent
- * one at the last deleted entry, which ends the entity's chain and which the event log skips.
+ * <p>An event log reader that reaches a tombstone reports a gap, meaning that it has missed an event. The tombstone
+ * therefore has to take the place of the last deleted <em>event</em>. If the last deleted row is a stored reply,
+ * message or reminder instead, the deletion leaves up to two tombstones: one at the last deleted event, if there is
+ * any, and a silent one at the last deleted row, at which replay stops and which event log readers skip.
  */
 public final class Tombstones {
-    /** The {@code adapter_manifest} of a silent tombstone. Earlier releases ignore it and report a gap. */
+    /**
+     * The {@code adapter_manifest} of a deletion marker that event log readers skip, because the row it replaces was
+     * not an event. Earlier releases ignore this value and report missed events.
+     */
     public static final String SILENT = "muster:no-event";
 
     private Tombstones() {}

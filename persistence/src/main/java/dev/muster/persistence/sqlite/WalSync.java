@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class WalSync {
     private final Executor executor;
     private final Runnable fsync;
-    /** The highest ordinal that any reader has read. */
+    /** The highest event log position (ordinal) that any reader has read, which the next fsync will cover. */
     private final AtomicLong highestReadOrdinal = new AtomicLong();
 
     private volatile long syncedOrdinal;

@@ -49,11 +49,15 @@ final class WriteLockOwner {
     }
 
     private static String describeProcess(String pid) {
-        return "process " + pid + (isStopped(pid) ? ", which is stopped (resume it with kill -CONT " + pid + ")" : "");
+        return "process " + pid
+                + (isProcessSuspended(pid) ? ", which is stopped (resume it with kill -CONT " + pid + ")" : "");
     }
 
-    /** The state field follows the command name, which is in parentheses and may itself contain parentheses. */
-    private static boolean isStopped(String pid) {
+    /**
+     * Returns whether a process is suspended, according to {@code /proc/PID/stat}. The state field there follows the
+     * command name, which is in parentheses and may itself contain parentheses.
+     */
+    private static boolean isProcessSuspended(String pid) {
         try {
             String status = Files.readString(Path.of("/proc", pid, "stat"), ISO_8859_1);
             return "Tt".indexOf(status.charAt(status.lastIndexOf(')') + 2)) >= 0;

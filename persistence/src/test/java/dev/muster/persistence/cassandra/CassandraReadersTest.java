@@ -97,7 +97,7 @@ class CassandraReadersTest {
         int requestsBefore = REQUESTS.get();
         await().atMost(PATIENCE).until(() -> REQUESTS.get() > requestsBefore + 20); // The reader polls the head.
 
-        owner.write(List.of(event("a", "late"))).join();
+        owner.writeOrFail(List.of(event("a", "late"))).join();
 
         awaitEvents("late");
     }
@@ -111,7 +111,7 @@ class CassandraReadersTest {
         follow(EventLog.of(system).events(type, Slices.ALL, EventOffset.START));
 
         awaitEvents("other");
-        assertThat(paused.write(List.of(event("a", "too late"))))
+        assertThat(paused.writeOrFail(List.of(event("a", "too late"))))
                 .failsWithin(PATIENCE)
                 .withThrowableThat()
                 .withCauseInstanceOf(FencedException.class);
@@ -126,7 +126,7 @@ class CassandraReadersTest {
         follow(EventLog.of(system).events(type, Slices.ALL, EventOffset.START));
 
         awaitEvents("other");
-        assertThat(successor.write(List.of(event("a", "accepted")))).succeedsWithin(PATIENCE);
+        assertThat(successor.writeOrFail(List.of(event("a", "accepted")))).succeedsWithin(PATIENCE);
     }
 
     @Test
@@ -145,9 +145,11 @@ class CassandraReadersTest {
     @Test
     void a_stale_owner_does_not_overwrite_the_entry_of_its_successor() {
         long second = now();
-        index.add(IndexEntry.announcement(second, type + "|a", 1, 3, 2)).join();
+        index.addOrFail(IndexEntry.ofAnnouncedWrite(second, type + "|a", 1, 3, 2))
+                .join();
 
-        index.add(IndexEntry.announcement(second, type + "|a", 1, 1, 1)).join();
+        index.addOrFail(IndexEntry.ofAnnouncedWrite(second, type + "|a", 1, 1, 1))
+                .join();
 
         assertThat(index.readEntries(type, second, Slices.ALL).join())
                 .extracting(IndexEntry::lastSequenceNr)
@@ -175,7 +177,8 @@ class CassandraReadersTest {
         store("a", "before");
         awaitEvents("before");
 
-        index.closeUpTo(type, now() + Duration.ofDays(2).toSeconds()).join();
+        index.closeSecondsUpToOrFail(type, now() + Duration.ofDays(2).toSeconds())
+                .join();
         store("b", "one", "two", "three");
 
         awaitEvents("before", "one", "two", "three");
@@ -188,7 +191,7 @@ class CassandraReadersTest {
         for (int i = 0; i < seconds; i++) {
             FencedLog owner = recovered("e" + i);
             announce(first + i, "e" + i, owner);
-            owner.write(List.of(event("e" + i, "event " + i))).join();
+            owner.writeOrFail(List.of(event("e" + i, "event " + i))).join();
         }
         int requestsBefore = REQUESTS.get();
 
@@ -216,7 +219,7 @@ class CassandraReadersTest {
         long second = now();
         for (int batch = 0; batch < 15; batch++) {
             IntStream.range(batch * 100, batch * 100 + 100)
-                    .mapToObj(i -> index.add(IndexEntry.unfenced(second, type + "|" + i, 1, 1)))
+                    .mapToObj(i -> index.addOrFail(IndexEntry.ofUnfencedWrite(second, type + "|" + i, 1, 1)))
                     .toList()
                     .forEach(CompletableFuture::join);
         }
@@ -284,8 +287,9 @@ class CassandraReadersTest {
     }
 
     private void announce(long second, String id, FencedLog owner) {
-        long epoch = owner.tail().head().epoch();
-        index.add(IndexEntry.announcement(second, type + "|" + id, 1, 1, epoch)).join();
+        long epoch = owner.cachedLastPartition().head().epoch();
+        index.addOrFail(IndexEntry.ofAnnouncedWrite(second, type + "|" + id, 1, 1, epoch))
+                .join();
     }
 
     private SerializedEvent event(String id, String payload) {

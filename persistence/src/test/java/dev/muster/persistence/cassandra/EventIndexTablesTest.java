@@ -39,15 +39,16 @@ class EventIndexTablesTest {
 
     @Test
     void a_reader_cannot_reopen_a_second_that_another_has_closed() {
-        index.closeUpTo(type, 2_000_000_000L).join();
-        index.closeUpTo(type, 1_900_000_000L).join();
+        index.closeSecondsUpToOrFail(type, 2_000_000_000L).join();
+        index.closeSecondsUpToOrFail(type, 1_900_000_000L).join();
 
         assertThat(index.readLastClosedSecond(type).join()).isEqualTo(2_000_000_000L);
     }
 
     @Test
     void a_reader_whose_clock_is_an_hour_ahead_does_not_delay_others() {
-        index.closeUpTo(type, System.currentTimeMillis() / 1000 + 3600).join();
+        index.closeSecondsUpToOrFail(type, System.currentTimeMillis() / 1000 + 3600)
+                .join();
         TestKit probe = new TestKit(system);
         ActorRef ledger = system.actorOf(Ledger.props(type + "|a", probe.getRef()));
         probe.expectMsgEquals(new Ledger.Recovered(List.of()));

@@ -27,22 +27,24 @@ class FencedLogRecoveryTest {
     void unfenced_events_are_found_after_the_type_has_switched_to_fenced_writes() {
         write(recover(FencingMode.AT_RECOVERY), 5);
 
-        assertThat(recover(FencingMode.EVERY_WRITE).tail().highestSequenceNr()).isEqualTo(5);
+        assertThat(recover(FencingMode.EVERY_WRITE).cachedLastPartition().highestSequenceNr())
+                .isEqualTo(5);
     }
 
     @Test
     void a_loss_at_the_end_of_a_full_partition_fails_the_next_write() {
         FencedLog owner = recover(FencingMode.EVERY_WRITE);
         write(owner, PARTITION_EVENTS);
-        Head full = owner.tail().head();
+        Head full = owner.cachedLastPartition().head();
         run(partitions.compareAndSet(
                         new HeadUpdate(new PartitionKey("a", 0), full, full.withHighestSequenceNr(8), List.of())))
                 .join();
 
-        CompletableFuture<Boolean> next = run(owner.write(List.of(event(PARTITION_EVENTS + 1))));
+        CompletableFuture<Boolean> next = run(owner.writeOrFail(List.of(event(PARTITION_EVENTS + 1))));
 
         assertThat(next).failsWithin(Duration.ZERO).withThrowableThat().withCauseInstanceOf(LostWritesException.class);
-        assertThat(recover(FencingMode.EVERY_WRITE).tail().highestSequenceNr()).isEqualTo(PARTITION_EVENTS);
+        assertThat(recover(FencingMode.EVERY_WRITE).cachedLastPartition().highestSequenceNr())
+                .isEqualTo(PARTITION_EVENTS);
     }
 
     private FencedLog recover(FencingMode fencingMode) {
@@ -53,7 +55,7 @@ class FencedLogRecoveryTest {
 
     private void write(FencedLog log, int events) {
         for (int number = 1; number <= events; number++) {
-            run(log.write(List.of(event(number)))).join();
+            run(log.writeOrFail(List.of(event(number)))).join();
         }
     }
 

@@ -71,21 +71,21 @@ class FencedLogTest {
             if (!succeeds(log.acquireFence(snapshot))) {
                 return;
             }
-            assertThat(log.tail().highestSequenceNr())
+            assertThat(log.cachedLastPartition().highestSequenceNr())
                     .as("seed %d: the highest sequence number", seed)
                     .isGreaterThanOrEqualTo(highest);
-            highest = log.tail().highestSequenceNr();
+            highest = log.cachedLastPartition().highestSequenceNr();
             for (int writes = random.nextInt(8); writes > 0; writes--) {
-                if (!succeeds(log.write(List.of(Owner.event(highest + 1, highest + 1))))) {
+                if (!succeeds(log.writeOrFail(List.of(Owner.event(highest + 1, highest + 1))))) {
                     return;
                 }
                 highest++;
                 if (random.nextInt(3) == 0) {
                     snapshot = highest;
-                    if (!succeeds(log.delete(snapshot))) {
+                    if (!succeeds(log.deleteUpToOrFail(snapshot))) {
                         return;
                     }
-                    CompletableFuture<Long> deletedTo = log.readDeletedTo(1);
+                    CompletableFuture<Long> deletedTo = log.readDeletionWatermark(1);
                     assertThat(succeeds(deletedTo)).isTrue();
                     assertThat(deletedTo)
                             .as("seed %d: how far a reader misses events", seed)
@@ -145,7 +145,7 @@ class FencedLogTest {
             assertThat(stored).as("seed %d: no event twice", seed).doesNotHaveDuplicates();
             assertThat(stored).as("seed %d: no event lost", seed).containsAll(acknowledged);
             assertThat(stored).as("seed %d: no refused event stored", seed).noneMatch(refused::contains);
-            assertThat(last.log.tail().head().deletedTo())
+            assertThat(last.log.cachedLastPartition().head().deletedTo())
                     .as("seed %d: what was deleted stays deleted", seed)
                     .isGreaterThanOrEqualTo(deletedTo);
             for (Owner owner : owners) {
@@ -180,7 +180,10 @@ class FencedLogTest {
                     .whenComplete((first, failure) -> {
                         if (failure == null) {
                             isRecovered = true;
-                            seen = run.partitions.events(first, log.tail().partitionNr()).stream()
+                            seen = run
+                                    .partitions
+                                    .events(first, log.cachedLastPartition().partitionNr())
+                                    .stream()
                                     .map(Entry::payload)
                                     .toList();
                             write();
@@ -196,7 +199,7 @@ class FencedLogTest {
                 return;
             }
             writesLeft--;
-            long first = log.tail().highestSequenceNr() + 1 + run.random.nextInt(2);
+            long first = log.cachedLastPartition().highestSequenceNr() + 1 + run.random.nextInt(2);
             List<SerializedEvent> events = new ArrayList<>();
             List<Object> payloads = new ArrayList<>();
             for (int i = 0; i <= run.random.nextInt(5); i++) {
@@ -204,7 +207,7 @@ class FencedLogTest {
                 payloads.add(payload);
                 events.add(event(first + i, payload));
             }
-            var unused = log.write(events).whenComplete((stored, failure) -> {
+            var unused = log.writeOrFail(events).whenComplete((stored, failure) -> {
                 if (failure == null) {
                     run.acknowledged.addAll(payloads);
                     List<Object> all = new ArrayList<>(seen);
@@ -222,10 +225,10 @@ class FencedLogTest {
 
         private void delete() {
             boolean endsLife = run.random.nextInt(4) == 0;
-            long highest = log.tail().highestSequenceNr();
+            long highest = log.cachedLastPartition().highestSequenceNr();
             long anyNumber = 1 + run.random.nextLong(highest) + (endsLife ? highest : 0);
             long to = run.random.nextBoolean() ? anyNumber : (highest / LIFE_SPAN + 1) * LIFE_SPAN;
-            var unused = log.delete(to).whenComplete((deleted, failure) -> {
+            var unused = log.deleteUpToOrFail(to).whenComplete((deleted, failure) -> {
                 if (failure == null) {
                     run.deletedTo = Math.max(run.deletedTo, to);
                 }

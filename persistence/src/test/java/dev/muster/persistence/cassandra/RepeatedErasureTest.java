@@ -32,7 +32,7 @@ class RepeatedErasureTest {
 
         FencedLog log = recovered();
 
-        assertThat(log.tail().highestSequenceNr()).isEqualTo(erasures * SPAN + 1);
+        assertThat(log.cachedLastPartition().highestSequenceNr()).isEqualTo(erasures * SPAN + 1);
         assertThat(partitions.requests() - before).isLessThanOrEqualTo(maxRequests);
     }
 
@@ -41,7 +41,7 @@ class RepeatedErasureTest {
         liveAndErase(1000);
         int before = partitions.requests();
 
-        long deletedTo = result(newLog().readDeletedTo(1));
+        long deletedTo = result(newLog().readDeletionWatermark(1));
 
         assertThat(deletedTo).isEqualTo(1000 * SPAN);
         assertThat(partitions.requests() - before).isLessThanOrEqualTo(22);
@@ -85,9 +85,10 @@ class RepeatedErasureTest {
         for (int i = 0; i < 500; i++) {
             write(log, 5_001);
         }
-        result(log.delete(3 * SPAN + 20_000));
+        result(log.deleteUpToOrFail(3 * SPAN + 20_000));
         FencedLog next = recovered();
-        assertThat(next.tail().highestSequenceNr()).isEqualTo(log.tail().highestSequenceNr());
+        assertThat(next.cachedLastPartition().highestSequenceNr())
+                .isEqualTo(log.cachedLastPartition().highestSequenceNr());
 
         result(erase(next));
 
@@ -103,14 +104,20 @@ class RepeatedErasureTest {
     }
 
     private static CompletableFuture<Boolean> erase(FencedLog log) {
-        return log.delete((log.tail().highestSequenceNr() / SPAN + 1) * SPAN);
+        return log.deleteUpToOrFail((log.cachedLastPartition().highestSequenceNr() / SPAN + 1) * SPAN);
     }
 
     /** Writes one event, whose number is {@code step} above the highest. */
     private void write(FencedLog log, long step) {
         PersistentRepr event = PersistentRepr.apply(
-                "event", log.tail().highestSequenceNr() + step, "a", "", false, ActorRef.noSender(), "writer");
-        result(log.write(List.of(new SerializedEvent(event, SerializedValue.ABSENT, SerializedValue.ABSENT))));
+                "event",
+                log.cachedLastPartition().highestSequenceNr() + step,
+                "a",
+                "",
+                false,
+                ActorRef.noSender(),
+                "writer");
+        result(log.writeOrFail(List.of(new SerializedEvent(event, SerializedValue.ABSENT, SerializedValue.ABSENT))));
     }
 
     private FencedLog recovered() {

@@ -156,7 +156,7 @@ class ServerOutageTest {
 
             ring.server(2).freeze();
             try {
-                assertThat(CassandraSchema.create(session, "lagging", replication))
+                assertThat(CassandraSchema.createAndCheckSchemaAgreement(session, "lagging", replication))
                         .succeedsWithin(PATIENCE)
                         .isEqualTo(false);
             } finally {
@@ -165,7 +165,7 @@ class ServerOutageTest {
 
             await().atMost(PATIENCE)
                     .ignoreExceptions()
-                    .until(() -> CassandraSchema.create(session, "lagging", replication)
+                    .until(() -> CassandraSchema.createAndCheckSchemaAgreement(session, "lagging", replication)
                             .join());
         }
     }

@@ -118,7 +118,8 @@ final class SimulatedPartitions implements PartitionStore {
     }
 
     @Override
-    public CompletableFuture<Boolean> insertUnfenced(PartitionKey partition, long epoch, List<SerializedEvent> events) {
+    public CompletableFuture<Boolean> insertUnfencedOrFail(
+            PartitionKey partition, long epoch, List<SerializedEvent> events) {
         return eventually(() -> {
             Stored stored = at(partition);
             stored.made = new State(stored.made.head(), with(stored.made.entries(), epoch, events));
@@ -143,7 +144,7 @@ final class SimulatedPartitions implements PartitionStore {
     }
 
     @Override
-    public CompletableFuture<Boolean> deleteRows(PartitionKey partition, long toSequenceNr) {
+    public CompletableFuture<Boolean> deleteRowsOrFail(PartitionKey partition, long toSequenceNr) {
         if (isErasingFailing) {
             return CompletableFuture.failedFuture(new IllegalStateException("unavailable"));
         }

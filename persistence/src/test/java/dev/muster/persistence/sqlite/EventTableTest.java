@@ -35,20 +35,20 @@ class EventTableTest {
 
     @Test
     void events_are_deleted_in_batches_and_all_are_hidden_after_the_first_batch() throws SQLException {
-        boolean isDone = EventTable.deleteNextBatch(db, ID, EPOCH, EventTable.planDeletion(db, ID, 4000));
+        boolean isDone = EventTable.deleteBatchAndCheckIfDone(db, ID, EPOCH, EventTable.planDeletion(db, ID, 4000));
 
         assertThat(isDone).isFalse();
         assertThat(events()).isBetween(4000L, 4999L);
-        assertThat(EventTable.findOrdinal(db, ID, 2000)).isZero();
+        assertThat(EventTable.findLastOrdinalUpTo(db, ID, 2000)).isZero();
     }
 
     @Test
     void a_deletion_also_removes_the_rows_left_by_an_interrupted_one() throws SQLException {
-        EventTable.deleteNextBatch(db, ID, EPOCH, EventTable.planDeletion(db, ID, 4000));
+        EventTable.deleteBatchAndCheckIfDone(db, ID, EPOCH, EventTable.planDeletion(db, ID, 4000));
         EventTable.DeletionPlan last = EventTable.planDeletion(db, ID, 4900);
 
         int portions = 1;
-        while (!EventTable.deleteNextBatch(db, ID, EPOCH, last)) {
+        while (!EventTable.deleteBatchAndCheckIfDone(db, ID, EPOCH, last)) {
             portions++;
         }
 
@@ -62,7 +62,7 @@ class EventTableTest {
         EventTable.DeletionPlan plan = EventTable.planDeletion(db, ID, 4900);
 
         int portions = 1;
-        while (!EventTable.deleteNextBatch(db, ID, EPOCH, plan)) {
+        while (!EventTable.deleteBatchAndCheckIfDone(db, ID, EPOCH, plan)) {
             portions++;
         }
 

@@ -19,7 +19,7 @@ final class EventHeap {
     }
 
     /** Returns the due time of the next event. The heap must not be empty. */
-    long nextNanos() {
+    long earliestDueTimeNanos() {
         return times[0];
     }
 
@@ -33,7 +33,7 @@ final class EventHeap {
     }
 
     /** Removes and returns the next event. The heap must not be empty. */
-    ScheduledEvent remove() {
+    ScheduledEvent removeEarliest() {
         ScheduledEvent first = events[0];
         ScheduledEvent last = events[--size];
         events[size] = null;
@@ -47,10 +47,10 @@ final class EventHeap {
         int index = from;
         while (index > 0) {
             int parent = (index - 1) / ARITY;
-            if (!isBefore(event.atNanos, event.sequence, parent)) {
+            if (!isDueBeforeEntry(event.atNanos, event.sequence, parent)) {
                 break;
             }
-            move(parent, index);
+            copyEntry(parent, index);
             index = parent;
         }
         put(index, event);
@@ -62,24 +62,24 @@ final class EventHeap {
             int minChild = child;
             int end = Math.min(child + ARITY, size);
             for (int other = child + 1; other < end; other++) {
-                if (isBefore(times[other], sequences[other], minChild)) {
+                if (isDueBeforeEntry(times[other], sequences[other], minChild)) {
                     minChild = other;
                 }
             }
-            if (isBefore(event.atNanos, event.sequence, minChild)) {
+            if (isDueBeforeEntry(event.atNanos, event.sequence, minChild)) {
                 break;
             }
-            move(minChild, index);
+            copyEntry(minChild, index);
             index = minChild;
         }
         put(index, event);
     }
 
-    private boolean isBefore(long timeNanos, long sequence, int index) {
+    private boolean isDueBeforeEntry(long timeNanos, long sequence, int index) {
         return timeNanos != times[index] ? timeNanos < times[index] : sequence < sequences[index];
     }
 
-    private void move(int from, int to) {
+    private void copyEntry(int from, int to) {
         times[to] = times[from];
         sequences[to] = sequences[from];
         events[to] = events[from];

@@ -25,14 +25,17 @@ public final class Explorer<S> {
         /** Returns a copy that can be changed independently of this state. */
         State<S> copy();
 
-        /** Returns a hash that is equal for states that behave the same from now on, ignoring their {@link #budget}. */
+        /**
+         * Returns a hash that is equal for states that behave the same from now on, regardless of how many more faults
+         * may be injected.
+         */
         StateDigest.Value digest();
 
         /**
-         * Returns how many more faults may be injected. A visited state is expanded again if it is reached with a
-         * larger budget.
+         * Returns how many more faults may be injected. A state that was already explored is explored again if it is
+         * reached with more faults left.
          */
-        default int budget() {
+        default int remainingFaultBudget() {
             return 0;
         }
     }
@@ -89,10 +92,10 @@ public final class Explorer<S> {
 
     private boolean pushIfUnvisited(State<S> state) {
         StateDigest.Value digest = state.digest();
-        if (visitedBudgets.getOrDefault(digest, -1) >= state.budget()) {
+        if (visitedBudgets.getOrDefault(digest, -1) >= state.remainingFaultBudget()) {
             return false;
         }
-        visitedBudgets.put(digest, state.budget());
+        visitedBudgets.put(digest, state.remainingFaultBudget());
         path.addLast(new SearchFrame<>(state, state.enabledSteps().iterator()));
         return true;
     }

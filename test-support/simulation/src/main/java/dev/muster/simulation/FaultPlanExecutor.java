@@ -34,11 +34,17 @@ public final class FaultPlanExecutor {
         /** Restarts a crashed node. The implementation must create a new state machine and start it in the network. */
         void restart(String name);
 
-        /** Called after a fault has started. For a crash, the node has already terminated. */
-        default void onFaultStarted(Fault fault) {}
+        /**
+         * Lets the simulation update its own node state after a fault has started, for example to mark a node as
+         * crashed. A crashed node has already terminated at this point.
+         */
+        default void updateNodeStateAfterFaultStart(Fault fault) {}
 
-        /** Called after a fault has ended. For a crash, the node is already running again. */
-        default void onFaultEnded(Fault fault) {}
+        /**
+         * Lets the simulation update its own node state after a fault has ended. If the fault was the node's last
+         * active crash, its restart has already been requested.
+         */
+        default void updateNodeStateAfterFaultEnd(Fault fault) {}
     }
 
     private final VirtualNetwork<?> network;
@@ -65,8 +71,8 @@ public final class FaultPlanExecutor {
     private FaultPlanExecutor(VirtualNetwork<?> network, NodeLifecycleHooks nodeLifecycleHooks, List<Fault> faults) {
         this.network = network;
         this.nodeLifecycleHooks = nodeLifecycleHooks;
-        this.activeFaults = new ActiveFaults(network.faults());
-        this.baselineJitterNanos = network.timerJitterNanos();
+        this.activeFaults = new ActiveFaults(network.defaultLinkFaults());
+        this.baselineJitterNanos = network.maxTimerJitterNanos();
         faults.forEach(fault -> scheduledFaults.add(new ScheduledFault(fault)));
     }
 
@@ -127,7 +133,8 @@ public final class FaultPlanExecutor {
     private void startFault(ScheduledFault scheduled) {
         Effect effect = scheduled.fault.effect();
         if (!effect.kind().isInstant()) {
-            scheduled.handle = activeFaults.begin(effect, network.random(effect + " at " + network.nowNanos()));
+            scheduled.handle =
+                    activeFaults.begin(effect, network.newRandomStream(effect + " at " + network.nowNanos()));
         }
         if (effect instanceof Effect.OnNode onNode) {
             startNodeFault(onNode);
@@ -136,7 +143,7 @@ public final class FaultPlanExecutor {
         } else {
             applyLinkFaultsAndJitter();
         }
-        nodeLifecycleHooks.onFaultStarted(scheduled.fault);
+        nodeLifecycleHooks.updateNodeStateAfterFaultStart(scheduled.fault);
     }
 
     private void endFault(ScheduledFault scheduled) {
@@ -150,7 +157,7 @@ public final class FaultPlanExecutor {
         } else {
             applyLinkFaultsAndJitter();
         }
-        nodeLifecycleHooks.onFaultEnded(scheduled.fault);
+        nodeLifecycleHooks.updateNodeStateAfterFaultEnd(scheduled.fault);
     }
 
     private void startNodeFault(Effect.OnNode effect) {
@@ -183,7 +190,7 @@ public final class FaultPlanExecutor {
         }
     }
 
-    /** Restarts a node. Slowness belongs to the host, so it also applies to the new process. */
+    /** Restarts a node, and slows the new process down if a slow-node fault is still active on its host. */
     private void restart(String name) {
         nodeLifecycleHooks.restart(name);
         reapplySlowness(name);

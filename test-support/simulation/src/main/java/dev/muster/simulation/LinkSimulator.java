@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * replay.
  */
 final class LinkSimulator<M> {
-    /** The number of recent messages that are kept for replay faults. The oldest is overwritten first. */
+    /**
+     * The number of recently sent messages that are kept so that a replay fault can deliver one of them again. The
+     * oldest is overwritten first.
+     */
     static final int REPLAY_BUFFER_SIZE = 1024;
 
     private final VirtualNetwork<M> network;
@@ -35,28 +38,28 @@ final class LinkSimulator<M> {
         this.faults = linkFaults;
     }
 
-    void transmit(VirtualHost<M> from, VirtualHost<M> to, M message) {
+    void transmitWithFaults(VirtualHost<M> from, VirtualHost<M> to, M message) {
         VirtualHost.OutboundLink outboundLink = from.findLink(to);
         LinkFaults linkFaults = outboundLink == null || outboundLink.faults == null ? faults : outboundLink.faults;
         long randomBits = from.nextLinkRandom();
         long queuedNanos = linkFaults.bandwidth().isLimited()
-                ? enqueueForBandwidth(from.getOrCreateLink(to), linkFaults.bandwidth(), message)
+                ? reserveBandwidthAndGetDelayNanos(from.getOrCreateLink(to), linkFaults.bandwidth(), message)
                 : 0;
         if (queuedNanos < 0) {
             network.recordDrop(MessageDropReason.QUEUE_FULL);
             return;
         }
-        if (occurs(linkFaults.loss(), randomBits + 1)) {
+        if (occursWithProbability(linkFaults.loss(), randomBits + 1)) {
             network.recordDrop(MessageDropReason.LOST);
-        } else if (occurs(linkFaults.corruption(), randomBits + 8)) {
+        } else if (occursWithProbability(linkFaults.corruption(), randomBits + 8)) {
             network.recordDrop(MessageDropReason.CORRUPT);
         } else {
             long delayNanos = linkFaults.delay().drawn(Chance.mixed(randomBits + 2))
                     + reorderingDelayNanos(linkFaults, randomBits + 9);
             scheduleDelivery(from, to, message, queuedNanos + delayNanos);
         }
-        if (occurs(linkFaults.duplication(), randomBits + 3)) {
-            if (occurs(linkFaults.corruption(), randomBits + 10)) {
+        if (occursWithProbability(linkFaults.duplication(), randomBits + 3)) {
+            if (occursWithProbability(linkFaults.corruption(), randomBits + 10)) {
                 network.recordDrop(MessageDropReason.CORRUPT);
             } else {
                 long delayNanos = linkFaults.delay().drawn(Chance.mixed(randomBits + 4))
@@ -65,19 +68,19 @@ final class LinkSimulator<M> {
             }
         }
         if (linkFaults.replay() > 0) {
-            if (!replayBuffer.isEmpty() && occurs(linkFaults.replay(), randomBits + 5)) {
+            if (!replayBuffer.isEmpty() && occursWithProbability(linkFaults.replay(), randomBits + 5)) {
                 replayOldMessage(randomBits, linkFaults.delay());
             }
             storeForReplay(new SentMessage<>(from, to, message));
         }
     }
 
-    private static boolean occurs(double probability, long randomBits) {
+    private static boolean occursWithProbability(double probability, long randomBits) {
         return probability > 0 && Chance.unit(Chance.mixed(randomBits)) < probability;
     }
 
     private static long reorderingDelayNanos(LinkFaults linkFaults, long randomBits) {
-        return occurs(linkFaults.reordering().probability(), randomBits)
+        return occursWithProbability(linkFaults.reordering().probability(), randomBits)
                 ? linkFaults.reordering().byNanos()
                 : 0;
     }
@@ -91,8 +94,12 @@ final class LinkSimulator<M> {
         }
     }
 
-    /** Returns the time until the message has passed the bandwidth limit, or -1 if the link's queue is full. */
-    private long enqueueForBandwidth(VirtualHost.OutboundLink outboundLink, Bandwidth bandwidth, M message) {
+    /**
+     * Queues the message on a link with limited bandwidth. Returns the nanoseconds until its last byte is sent, or -1
+     * if the link's queue is full.
+     */
+    private long reserveBandwidthAndGetDelayNanos(
+            VirtualHost.OutboundLink outboundLink, Bandwidth bandwidth, M message) {
         long bytes = network.sizeOf(message);
         long waitNanos = Math.max(0, outboundLink.freeAtNanos - network.nowNanos());
         long transmitNanos = bandwidth.nanosFor(bytes);
@@ -118,7 +125,10 @@ final class LinkSimulator<M> {
         }
     }
 
-    /** Overrides the default faults for one direction. Null removes the override. */
+    /**
+     * Sets the faults, such as loss and delay, for messages from one host to another, in place of the network's
+     * defaults. Null restores the defaults.
+     */
     void setFaults(VirtualHost<M> from, VirtualHost<M> to, @Nullable LinkFaults linkFaults) {
         from.getOrCreateLink(to).faults = linkFaults;
     }

@@ -9,7 +9,7 @@ import java.util.List;
 public final class NetworkCut {
     private final List<OutboundCut> outboundCuts = new ArrayList<>();
 
-    /** The directions of a cut that start at the same host. */
+    /** The part of a network cut that blocks messages from one sending host to a set of recipients. */
     static final class OutboundCut {
         private final VirtualHost<?> from;
         private final BitSet to;
@@ -19,7 +19,7 @@ public final class NetworkCut {
             this.to = to;
         }
 
-        boolean covers(VirtualHost<?> recipient) {
+        boolean blocksMessagesTo(VirtualHost<?> recipient) {
             return to.get(recipient.index);
         }
     }
@@ -27,7 +27,7 @@ public final class NetworkCut {
     NetworkCut() {}
 
     /** Cuts the direction from every host in {@code from} to every host in {@code to}. */
-    <M> void add(Collection<VirtualHost<M>> from, Collection<VirtualHost<M>> to) {
+    <M> void cutLinks(Collection<VirtualHost<M>> from, Collection<VirtualHost<M>> to) {
         BitSet indices = new BitSet();
         to.forEach(host -> indices.set(host.index));
         for (VirtualHost<M> host : from) {

@@ -8,7 +8,10 @@ abstract class ProcessTask<M> extends ScheduledEvent {
         this.process = process;
     }
 
-    /** Returns the value that this task contributes to the trace hash. */
+    /**
+     * Returns a hash of this message or timer. It is mixed into the hash of all events, which verifies that two runs
+     * with the same seed are identical.
+     */
     abstract long contentHash();
 
     /** Runs the process's handler for this task. */

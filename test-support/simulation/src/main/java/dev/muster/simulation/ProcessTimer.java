@@ -40,7 +40,7 @@ final class ProcessTimer<M> extends ProcessTask<M> implements VirtualTimer {
         isPending = periodNanos > 0;
         action.run();
         if (isPending()) {
-            process.schedule(periodNanos, this);
+            process.scheduleTimerWithJitter(periodNanos, this);
         }
     }
 }

@@ -10,7 +10,7 @@ abstract class ScheduledEvent {
     /** The insertion order, which breaks ties between events with the same due time. Set by the event queue. */
     long sequence;
 
-    /** The next event in the same slot of the timing wheel. */
+    /** The next event in the linked list of one slot of the event queue's timing wheel. */
     @Nullable
     ScheduledEvent nextInSlot;
 

@@ -17,7 +17,7 @@ final class TimeSliceScheduler<M> {
     private long busyUntilNanos;
     private boolean isNextTaskScheduled;
 
-    /** Schedules the first slice to start after a gap. */
+    /** Creates the scheduler of a slow process. The process gets its first time slice after a random delay. */
     TimeSliceScheduler(VirtualProcess<M> process, Slowness slowness) {
         this.process = process;
         this.network = process.network;
@@ -32,11 +32,11 @@ final class TimeSliceScheduler<M> {
     }
 
     /**
-     * Handles one queued task if the process is idle and the task fits into the current slice, and schedules itself
-     * again if more tasks are queued.
+     * Handles one queued message or timer if the process is idle and enough of its time slice is left. Schedules
+     * another call if more are queued.
      */
     void processNextTask() {
-        if (isNextTaskScheduled || process.isStopped()) {
+        if (isNextTaskScheduled || process.isFrozen()) {
             return;
         }
         long nowNanos = network.nowNanos();
@@ -46,8 +46,8 @@ final class TimeSliceScheduler<M> {
             ProcessTask<M> next = process.pollNextTask(slowness.order());
             if (next != null) {
                 busyUntilNanos = nowNanos + slowness.costNanos();
-                network.handle(next);
-                if (process.isScheduledBy(this) && process.hasQueuedTasks()) {
+                network.executeAndTraceTask(next);
+                if (process.isAliveAndUsingScheduler(this) && process.hasQueuedTasks()) {
                     scheduleNextTask(busyUntilNanos);
                 }
             }
@@ -69,7 +69,7 @@ final class TimeSliceScheduler<M> {
     private final class SliceStart extends ScheduledEvent {
         @Override
         void fire() {
-            if (process.isScheduledBy(TimeSliceScheduler.this)) {
+            if (process.isAliveAndUsingScheduler(TimeSliceScheduler.this)) {
                 sliceEndNanos = network.nowNanos() + slowness.sliceNanos();
                 network.eventQueue().add(sliceEndNanos + randomGapNanos(), sliceStartEvent);
                 processNextTask();
@@ -81,7 +81,7 @@ final class TimeSliceScheduler<M> {
         @Override
         void fire() {
             isNextTaskScheduled = false;
-            if (process.isScheduledBy(TimeSliceScheduler.this)) {
+            if (process.isAliveAndUsingScheduler(TimeSliceScheduler.this)) {
                 processNextTask();
             }
         }

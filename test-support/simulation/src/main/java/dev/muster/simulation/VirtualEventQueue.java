@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class VirtualEventQueue {
-    /** A tick is 2^20 nanoseconds, about a millisecond. */
+    /** Events are grouped into time buckets, called ticks, of 2^20 nanoseconds (about a millisecond). */
     private static final int TICK_BITS = 20;
 
     private static final int SLOTS = 4096;
@@ -32,25 +32,25 @@ final class VirtualEventQueue {
     }
 
     /** Returns the due time of the next event. The queue must not be empty. */
-    long nextNanos() {
+    long earliestDueTimeNanos() {
         advanceToNextEvent();
-        return near.nextNanos();
+        return near.earliestDueTimeNanos();
     }
 
     /** Schedules an event. {@code atNanos} must not be earlier than the due time of the last removed event. */
     void add(long atNanos, ScheduledEvent event) {
         event.atNanos = atNanos;
         event.sequence = nextSequence++;
-        insert(event);
+        insertIntoHeapOrWheel(event);
     }
 
     /** Removes and returns the next event. The queue must not be empty. */
-    ScheduledEvent remove() {
+    ScheduledEvent removeEarliest() {
         advanceToNextEvent();
-        return near.remove();
+        return near.removeEarliest();
     }
 
-    private void insert(ScheduledEvent event) {
+    private void insertIntoHeapOrWheel(ScheduledEvent event) {
         long tick = event.atNanos >> TICK_BITS;
         if (tick <= currentTick) {
             near.add(event);
@@ -64,12 +64,15 @@ final class VirtualEventQueue {
         }
     }
 
-    /** If the near heap is empty, moves to the next tick that has events and refills the heap. */
+    /**
+     * If no event is left in the current one-millisecond bucket, advances to the next bucket that has events and moves
+     * them into the heap from which events are removed.
+     */
     private void advanceToNextEvent() {
         if (!near.isEmpty()) {
             return;
         }
-        long tick = far.isEmpty() ? Long.MAX_VALUE : far.nextNanos() >> TICK_BITS;
+        long tick = far.isEmpty() ? Long.MAX_VALUE : far.earliestDueTimeNanos() >> TICK_BITS;
         if (!occupiedSlots.isEmpty()) {
             tick = Math.min(tick, nextOccupiedTick());
         }
@@ -84,8 +87,8 @@ final class VirtualEventQueue {
             near.add(event);
             event = next;
         }
-        while (!far.isEmpty() && far.nextNanos() >> TICK_BITS < currentTick + SLOTS) {
-            insert(far.remove());
+        while (!far.isEmpty() && far.earliestDueTimeNanos() >> TICK_BITS < currentTick + SLOTS) {
+            insertIntoHeapOrWheel(far.removeEarliest());
         }
     }
 

@@ -30,7 +30,7 @@ final class VirtualHost<M> {
         @Nullable
         LinkFaults faults;
 
-        /** The time at which the last queued byte will have passed the bandwidth limit. */
+        /** The time at which this link, whose bandwidth is limited, will have sent all of its queued bytes. */
         long freeAtNanos;
     }
 
@@ -48,7 +48,10 @@ final class VirtualHost<M> {
         return Chance.mixed(linkRandomState);
     }
 
-    /** Returns the next random bits for this host's timer jitter and time slices. */
+    /**
+     * Returns the next random bits that decide how late this host's timers fire and, if the host is slow, when it gets
+     * CPU time.
+     */
     long nextTimingRandom() {
         timingRandomState += Chance.STEP;
         return Chance.mixed(timingRandomState);
@@ -77,7 +80,7 @@ final class VirtualHost<M> {
             return false;
         }
         for (int i = 0; i < cuts.size(); i++) {
-            if (cuts.get(i).covers(to)) {
+            if (cuts.get(i).blocksMessagesTo(to)) {
                 return true;
             }
         }

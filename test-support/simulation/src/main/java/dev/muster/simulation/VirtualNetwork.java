@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>All randomness comes from the seed, so a seed replays a run, which {@link #traceHash} can verify. Each host has
  * its own random streams for its messages and its timers, and each other purpose has its own stream too
- * ({@link #random}). An additional random draw in one place therefore does not change the values drawn elsewhere.
+ * ({@link #newRandomStream}). An additional random draw in one place therefore does not change the values drawn
+ * elsewhere.
  *
  * <p>Link faults apply either to all links ({@code setFaults(LinkFaults)}) or to one direction between two hosts
  * ({@code setFaults(String, String, LinkFaults)}). A {@link NetworkCut} is checked at the time a message is due to
@@ -89,28 +90,37 @@ public final class VirtualNetwork<M> {
         terminateProcess(hosts.getOrCreate(name));
     }
 
-    /** Pauses a node until {@link #resume} is called. Both modes can be active at the same time. */
+    /**
+     * Pauses a node until {@link #resume} is called. {@code STOP} freezes the whole process, and {@code BLOCK} only
+     * buffers its incoming and outgoing messages. A node can be paused in both ways at once.
+     */
     public void pause(String name, PauseMode mode) {
         hosts.requireProcess(name).pause(mode);
     }
 
     /**
-     * Simulates a single-threaded node whose network calls block. Incoming messages are held back, and the node's first
-     * send stops it entirely, including its timers, until {@link #resume} is called. The send then completes, the
-     * overdue timers fire, and the held messages are handled. This is the effect of the anomaly in the Lifeguard paper
-     * (section V) on a program that sends synchronously.
+     * Simulates a single-threaded node whose network calls block. Incoming messages are buffered, and the node's first
+     * send freezes it entirely, including its timers, until {@link #resume} is called. The send then completes, the
+     * overdue timers fire, and the buffered messages are handled. This is how the fault injected in the Lifeguard paper
+     * (section V) affects a program that sends synchronously.
      */
     public void blockOnNextSend(String name) {
         hosts.requireProcess(name).blockOnNextSend();
     }
 
-    /** Ends all pauses of a node. Held messages and overdue timers are processed at the current instant, in order. */
+    /**
+     * Resumes a paused node, whether its process was frozen or its network traffic was blocked. Buffered messages and
+     * overdue timers are processed at the current virtual time, in order.
+     */
     public void resume(String name) {
         resume(name, PauseMode.BLOCK);
         resume(name, PauseMode.STOP);
     }
 
-    /** Ends one pause mode. Has no effect unless the node is running and paused in that mode. */
+    /**
+     * Undoes one kind of pause: {@code STOP} unfreezes the node's process, and {@code BLOCK} unblocks its network
+     * traffic. Does nothing if the node has crashed or is not paused in that way.
+     */
     void resume(String name, PauseMode mode) {
         VirtualProcess<M> process = hosts.findProcess(name);
         if (process != null) {
@@ -118,7 +128,7 @@ public final class VirtualNetwork<M> {
         }
     }
 
-    /** Restricts a node to running in time slices from now on. */
+    /** Simulates CPU starvation: from now on, the node runs only in short time slices with random gaps between them. */
     public void slowDown(String name, Slowness slowness) {
         hosts.requireProcess(name).enableTimeSlicing(slowness);
     }
@@ -139,7 +149,7 @@ public final class VirtualNetwork<M> {
         return hosts.findProcess(name) != null;
     }
 
-    /** Returns whether the node is paused in any mode. */
+    /** Returns whether the node's process is frozen or its network traffic is blocked by a pause. */
     public boolean isPaused(String name) {
         VirtualProcess<M> process = hosts.findProcess(name);
         return process != null && process.isPaused();
@@ -154,17 +164,18 @@ public final class VirtualNetwork<M> {
 
     /** Sets the default faults for messages sent from now on. They apply to every link that has no override. */
     public void setFaults(LinkFaults linkFaults) {
-        linkSimulator.setFaults(requireSizerIfLimited(linkFaults));
+        linkSimulator.setFaults(requireMessageSizerIfBandwidthLimited(linkFaults));
     }
 
     /** Returns the default faults, which apply to every link that has no override. */
-    public LinkFaults faults() {
+    public LinkFaults defaultLinkFaults() {
         return linkSimulator.faults();
     }
 
     /** Overrides the default faults for messages sent from {@code from} to {@code to} from now on. */
     public void setFaults(String from, String to, LinkFaults linkFaults) {
-        linkSimulator.setFaults(hosts.getOrCreate(from), hosts.getOrCreate(to), requireSizerIfLimited(linkFaults));
+        linkSimulator.setFaults(
+                hosts.getOrCreate(from), hosts.getOrCreate(to), requireMessageSizerIfBandwidthLimited(linkFaults));
     }
 
     /** Removes the fault override for this direction, so that the default faults apply again. */
@@ -186,30 +197,30 @@ public final class VirtualNetwork<M> {
      */
     public NetworkCut cut(Collection<String> from, Collection<String> to) {
         NetworkCut cut = new NetworkCut();
-        cut.add(hosts.getOrCreate(from), hosts.getOrCreate(to));
+        cut.cutLinks(hosts.getOrCreate(from), hosts.getOrCreate(to));
         return cut;
     }
 
     /** Cuts every link between the two sides in both directions. Hosts on neither side can still reach both. */
     public NetworkCut partition(Collection<String> left, Collection<String> right) {
         NetworkCut cut = cut(left, right);
-        cut.add(hosts.getOrCreate(right), hosts.getOrCreate(left));
+        cut.cutLinks(hosts.getOrCreate(right), hosts.getOrCreate(left));
         return cut;
     }
 
     /**
-     * Applies a cut from a fault plan. If the effect leaves the directions open, they are chosen randomly, based on the
-     * seed, the effect and the current time.
+     * Cuts the links that a fault from a fault plan describes. If the fault does not name specific links, they are
+     * chosen randomly, based on the seed, the fault and the current time.
      */
     public NetworkCut cut(Effect.Cutting effect) {
-        return cut(effect.directions(random(effect + " at " + nowNanos)));
+        return cut(effect.directions(newRandomStream(effect + " at " + nowNanos)));
     }
 
-    /** Drops all messages in the given directions. */
+    /** Cuts the given one-way links, so that they drop all messages until the returned cut is healed. */
     NetworkCut cut(SortedSet<Direction> directions) {
         NetworkCut cut = new NetworkCut();
         for (Direction direction : directions) {
-            cut.add(hosts.getOrCreate(List.of(direction.from())), hosts.getOrCreate(List.of(direction.to())));
+            cut.cutLinks(hosts.getOrCreate(List.of(direction.from())), hosts.getOrCreate(List.of(direction.to())));
         }
         return cut;
     }
@@ -254,7 +265,7 @@ public final class VirtualNetwork<M> {
     }
 
     /** Returns the maximum random delay of a timer. */
-    public long timerJitterNanos() {
+    public long maxTimerJitterNanos() {
         return maxTimerJitterNanos;
     }
 
@@ -263,7 +274,7 @@ public final class VirtualNetwork<M> {
         requireNotNegative("delayNanos", delayNanos);
         VirtualProcess<M> process = hosts.requireProcess(name);
         ProcessTimer<M> timer = new ProcessTimer<>(process, action, 0);
-        process.schedule(delayNanos, timer);
+        process.scheduleTimerWithJitter(delayNanos, timer);
         return timer;
     }
 
@@ -275,7 +286,7 @@ public final class VirtualNetwork<M> {
         requireNotNegative("periodNanos - 1", periodNanos - 1);
         VirtualProcess<M> process = hosts.requireProcess(name);
         ProcessTimer<M> timer = new ProcessTimer<>(process, () -> action.accept(nowNanos), periodNanos);
-        process.schedule(1 + Chance.below(process.host.nextTimingRandom(), periodNanos), timer);
+        process.scheduleTimerWithJitter(1 + Chance.below(process.host.nextTimingRandom(), periodNanos), timer);
         return timer;
     }
 
@@ -287,7 +298,7 @@ public final class VirtualNetwork<M> {
         eventQueue.add(Math.max(atNanos, nowNanos), new ScheduledEvent() {
             @Override
             void fire() {
-                addToTrace(0, sequence);
+                addToTraceHash(0, sequence);
                 action.run();
                 runAfterEachCheck();
             }
@@ -295,14 +306,14 @@ public final class VirtualNetwork<M> {
     }
 
     /** Sets an invariant check that runs after every message, timer and scheduled action. */
-    public void afterEach(Runnable check) {
+    public void setCheckAfterEachEvent(Runnable check) {
         this.afterEach = check;
     }
 
     /** Runs all events that are due up to {@code untilNanos}, and advances the clock to that time. */
     public void runUntil(long untilNanos) {
-        while (!eventQueue.isEmpty() && eventQueue.nextNanos() <= untilNanos) {
-            ScheduledEvent next = eventQueue.remove();
+        while (!eventQueue.isEmpty() && eventQueue.earliestDueTimeNanos() <= untilNanos) {
+            ScheduledEvent next = eventQueue.removeEarliest();
             nowNanos = next.atNanos;
             next.fire();
         }
@@ -325,12 +336,12 @@ public final class VirtualNetwork<M> {
      * Returns a new random stream for one purpose, such as {@code "workload"} or {@code "n3 life 2"}. The same seed and
      * purpose always produce the same stream.
      */
-    public SplittableRandom random(String purpose) {
+    public SplittableRandom newRandomStream(String purpose) {
         return new SplittableRandom(Chance.mixed(purposeSeed ^ Chance.hashOf(purpose)));
     }
 
     /** Returns the number of messages and timers that the nodes have handled. */
-    public long handledCount() {
+    public long handledMessageAndTimerCount() {
         return handledCount;
     }
 
@@ -357,7 +368,7 @@ public final class VirtualNetwork<M> {
         return traceHash;
     }
 
-    // ---- used by the other classes in this package
+    // ---- package-private methods for the simulated processes, links and message deliveries
 
     VirtualEventQueue eventQueue() {
         return eventQueue;
@@ -375,8 +386,8 @@ public final class VirtualNetwork<M> {
         return messageSizer == null ? 0 : messageSizer.applyAsInt(message);
     }
 
-    void handle(ProcessTask<M> task) {
-        addToTrace(task.process.host.nameHash, task.sequence);
+    void executeAndTraceTask(ProcessTask<M> task) {
+        addToTraceHash(task.process.host.nameHash, task.sequence);
         traceHash = Chance.hashed(traceHash, task.contentHash());
         handledCount++;
         task.execute();
@@ -398,11 +409,11 @@ public final class VirtualNetwork<M> {
         }
     }
 
-    private void addToTrace(long hostHash, long sequence) {
+    private void addToTraceHash(long hostHash, long sequence) {
         traceHash = Chance.hashed(Chance.hashed(Chance.hashed(traceHash, nowNanos), sequence), hostHash);
     }
 
-    private LinkFaults requireSizerIfLimited(LinkFaults faults) {
+    private LinkFaults requireMessageSizerIfBandwidthLimited(LinkFaults faults) {
         if (messageSizer == null && faults.bandwidth().isLimited()) {
             throw new IllegalStateException(
                     "A bandwidth limit requires a network that was created with a message sizer");

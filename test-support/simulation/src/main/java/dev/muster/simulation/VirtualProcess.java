@@ -49,7 +49,7 @@ final class VirtualProcess<M> {
         return isDead;
     }
 
-    boolean isStopped() {
+    boolean isFrozen() {
         return isStopped;
     }
 
@@ -57,7 +57,7 @@ final class VirtualProcess<M> {
         return isStopped || isBlocked;
     }
 
-    boolean isScheduledBy(TimeSliceScheduler<M> candidate) {
+    boolean isAliveAndUsingScheduler(TimeSliceScheduler<M> candidate) {
         return sliceScheduler == candidate && !isDead;
     }
 
@@ -67,7 +67,7 @@ final class VirtualProcess<M> {
 
     void send(VirtualHost<M> to, M message) {
         if (!isBlocked) {
-            network.linkSimulator().transmit(host, to, message);
+            network.linkSimulator().transmitWithFaults(host, to, message);
         } else if (heldSends.size() < PAUSED_QUEUE_CAPACITY || blocksOnSend) {
             heldSends.add(new HeldSend<>(to, message));
         } else {
@@ -75,11 +75,14 @@ final class VirtualProcess<M> {
         }
     }
 
-    void schedule(long delayNanos, ProcessTimer<M> timer) {
+    void scheduleTimerWithJitter(long delayNanos, ProcessTimer<M> timer) {
         network.eventQueue().add(network.nowNanos() + delayNanos + network.randomTimerJitterNanos(host), timer);
     }
 
-    /** Accepts a message from the network, and holds it back if the process is blocked. */
+    /**
+     * Accepts a message from the network. While the process's network traffic is blocked, the message is buffered, or
+     * dropped if the buffer is full.
+     */
     void onArrival(MessageDelivery<M> delivery) {
         if (!isBlocked) {
             handleOrEnqueue(delivery);
@@ -92,11 +95,11 @@ final class VirtualProcess<M> {
 
     void handleOrEnqueue(MessageDelivery<M> delivery) {
         if (!isStopped && sliceScheduler == null) {
-            network.handle(delivery);
+            network.executeAndTraceTask(delivery);
         } else if (queuedMessages.size()
                 < (sliceScheduler == null ? PAUSED_QUEUE_CAPACITY : sliceScheduler.inboxCapacity())) {
             queuedMessages.add(delivery);
-            runSliceIfActive();
+            processNextTaskIfSlow();
         } else {
             network.recordDrop(MessageDropReason.INBOX_FULL);
         }
@@ -106,10 +109,10 @@ final class VirtualProcess<M> {
         if (blocksOnSend && !heldSends.isEmpty()) {
             heldTimers.add(timer);
         } else if (!isStopped && sliceScheduler == null) {
-            network.handle(timer);
+            network.executeAndTraceTask(timer);
         } else {
             queuedTimers.add(timer);
-            runSliceIfActive();
+            processNextTaskIfSlow();
         }
     }
 
@@ -130,13 +133,13 @@ final class VirtualProcess<M> {
             case STOP -> {
                 if (isStopped) {
                     isStopped = false;
-                    drainQueues();
+                    rescheduleQueuedTasks();
                 }
             }
             case BLOCK -> {
                 if (isBlocked) {
                     isBlocked = false;
-                    releaseHeldEvents();
+                    flushBufferedMessagesAndTimers();
                 }
             }
         }
@@ -149,7 +152,7 @@ final class VirtualProcess<M> {
     void disableTimeSlicing() {
         if (sliceScheduler != null) {
             sliceScheduler = null;
-            drainQueues();
+            rescheduleQueuedTasks();
         }
     }
 
@@ -183,18 +186,19 @@ final class VirtualProcess<M> {
         }
     }
 
-    private void runSliceIfActive() {
+    private void processNextTaskIfSlow() {
         if (sliceScheduler != null && !isStopped) {
             sliceScheduler.processNextTask();
         }
     }
 
     /**
-     * Schedules all queued tasks for the current instant, messages first, unless the process is still stopped or slow.
+     * Schedules all queued messages and then all queued timers to be handled now. A frozen process keeps them queued,
+     * and a slow one handles them only during its time slices.
      */
-    private void drainQueues() {
+    private void rescheduleQueuedTasks() {
         if (isStopped || sliceScheduler != null) {
-            runSliceIfActive();
+            processNextTaskIfSlow();
             return;
         }
         while (!queuedMessages.isEmpty()) {
@@ -205,10 +209,10 @@ final class VirtualProcess<M> {
         }
     }
 
-    private void releaseHeldEvents() {
+    private void flushBufferedMessagesAndTimers() {
         while (!heldSends.isEmpty()) {
             HeldSend<M> send = heldSends.remove();
-            network.linkSimulator().transmit(host, send.to(), send.message());
+            network.linkSimulator().transmitWithFaults(host, send.to(), send.message());
         }
         blocksOnSend = false;
         while (!heldTimers.isEmpty()) {

@@ -67,15 +67,16 @@ class FaultPlanExecutorTest {
                 """);
 
         stage.network.runUntil(1500 * MILLI);
-        assertThat(stage.network.faults()).isEqualTo(usual.withLoss(0.1));
+        assertThat(stage.network.defaultLinkFaults()).isEqualTo(usual.withLoss(0.1));
         stage.network.runUntil(2500 * MILLI);
-        assertThat(stage.network.faults()).isEqualTo(usual.withLoss(0.5).withDuplication(0.2));
-        assertThat(stage.network.timerJitterNanos()).isEqualTo(9);
+        assertThat(stage.network.defaultLinkFaults())
+                .isEqualTo(usual.withLoss(0.5).withDuplication(0.2));
+        assertThat(stage.network.maxTimerJitterNanos()).isEqualTo(9);
         stage.network.runUntil(3500 * MILLI);
-        assertThat(stage.network.faults()).isEqualTo(usual.withLoss(0.1));
-        assertThat(stage.network.timerJitterNanos()).isEqualTo(3);
+        assertThat(stage.network.defaultLinkFaults()).isEqualTo(usual.withLoss(0.1));
+        assertThat(stage.network.maxTimerJitterNanos()).isEqualTo(3);
         stage.network.runUntil(5500 * MILLI);
-        assertThat(stage.network.faults()).isEqualTo(usual);
+        assertThat(stage.network.defaultLinkFaults()).isEqualTo(usual);
     }
 
     @Test
@@ -179,7 +180,7 @@ class FaultPlanExecutorTest {
     void every_random_plan_leaves_the_network_as_it_was() {
         for (int seed = 0; seed < 100; seed++) {
             Stage stage = new Stage();
-            LinkFaults usual = stage.network.faults();
+            LinkFaults usual = stage.network.defaultLinkFaults();
             FaultPlanExecutor.schedulePlan(
                     FaultPlan.random(seed, NAMES, 20 * SECOND, FaultPlanExecutor.RANDOM_FAULT_KINDS),
                     stage.network,
@@ -187,7 +188,7 @@ class FaultPlanExecutorTest {
             stage.network.runUntil(20 * SECOND);
 
             assertThat(stage.network.runningNodes()).as("seed %d", seed).isEqualTo(NAMES);
-            assertThat(stage.network.faults()).as("seed %d", seed).isEqualTo(usual);
+            assertThat(stage.network.defaultLinkFaults()).as("seed %d", seed).isEqualTo(usual);
             stage.arrived.clear();
             NAMES.forEach(from -> NAMES.stream()
                     .filter(to -> !to.equals(from))
@@ -227,12 +228,12 @@ class FaultPlanExecutorTest {
         }
 
         @Override
-        public void onFaultStarted(Fault fault) {
+        public void updateNodeStateAfterFaultStart(Fault fault) {
             log.add("began " + fault);
         }
 
         @Override
-        public void onFaultEnded(Fault fault) {
+        public void updateNodeStateAfterFaultEnd(Fault fault) {
             log.add("ended " + fault);
         }
     }

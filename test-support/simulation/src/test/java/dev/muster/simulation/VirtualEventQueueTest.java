@@ -22,8 +22,10 @@ class VirtualEventQueueTest {
                     eventQueue.add(nowNanos + distance, event);
                     expected.add(event);
                 } else {
-                    assertThat(eventQueue.nextNanos()).as("seed %d", seed).isEqualTo(expected.peek().atNanos);
-                    ScheduledEvent next = eventQueue.remove();
+                    assertThat(eventQueue.earliestDueTimeNanos())
+                            .as("seed %d", seed)
+                            .isEqualTo(expected.peek().atNanos);
+                    ScheduledEvent next = eventQueue.removeEarliest();
                     assertThat(next).as("seed %d, step %d", seed, step).isSameAs(expected.remove());
                     nowNanos = next.atNanos;
                 }

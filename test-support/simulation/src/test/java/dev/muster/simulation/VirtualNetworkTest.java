@@ -62,14 +62,19 @@ class VirtualNetworkTest {
     void a_stream_depends_on_the_seed_and_its_purpose_only() {
         VirtualNetwork<String> busy = new VirtualNetwork<>(5);
         busy.start("a", (from, message) -> {});
-        busy.random("other").nextLong();
+        busy.newRandomStream("other").nextLong();
 
-        long drawn = busy.random("workload").nextLong();
+        long drawn = busy.newRandomStream("workload").nextLong();
 
         assertThat(drawn)
-                .isEqualTo(new VirtualNetwork<String>(5).random("workload").nextLong())
-                .isNotEqualTo(new VirtualNetwork<String>(5).random("other").nextLong())
-                .isNotEqualTo(new VirtualNetwork<String>(6).random("workload").nextLong());
+                .isEqualTo(new VirtualNetwork<String>(5)
+                        .newRandomStream("workload")
+                        .nextLong())
+                .isNotEqualTo(
+                        new VirtualNetwork<String>(5).newRandomStream("other").nextLong())
+                .isNotEqualTo(new VirtualNetwork<String>(6)
+                        .newRandomStream("workload")
+                        .nextLong());
     }
 
     @Test
@@ -251,7 +256,7 @@ class VirtualNetworkTest {
     void the_check_runs_after_every_message_timer_and_action() {
         List<String> log = new ArrayList<>();
         VirtualNetwork<String> network = trio(log);
-        network.afterEach(() -> log.add("check"));
+        network.setCheckAfterEachEvent(() -> log.add("check"));
 
         network.send("a", "b", "message");
         network.scheduleTimer("a", 2 * MILLI, () -> log.add("timer"));

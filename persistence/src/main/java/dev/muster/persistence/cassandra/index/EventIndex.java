@@ -21,32 +21,37 @@ public interface EventIndex {
     record SecondsPage(List<Long> nonEmpty, long next) {}
 
     /** Returns whether an id has the form {@code type|id}. */
-    static boolean hasType(String persistenceId) {
+    static boolean hasEntityTypePrefix(String persistenceId) {
         return persistenceId.indexOf('|') > 0;
     }
 
     /**
-     * Returns whether the events of an id are indexed. Wake-up schedules and lists of remembered entities are not,
-     * because they are never read by type.
+     * Returns whether the events of a persistence id are indexed. Those of Muster's internal wake-up schedules and
+     * lists of remembered entities are not, because they are never read by entity type.
      */
     static boolean isIndexed(String persistenceId) {
-        return hasType(persistenceId) && !persistenceId.startsWith("$agenda|") && !persistenceId.startsWith("$roster|");
+        return hasEntityTypePrefix(persistenceId)
+                && !persistenceId.startsWith("$agenda|")
+                && !persistenceId.startsWith("$roster|");
     }
 
-    static String typeOf(String persistenceId) {
+    static String entityTypeOf(String persistenceId) {
         return persistenceId.substring(0, persistenceId.indexOf('|'));
     }
 
-    /** Adds an entry, and completes when every later read will find it. */
-    CompletableFuture<Boolean> add(IndexEntry entry);
+    /** Adds an entry, and completes with true when every later read will find it. */
+    CompletableFuture<Boolean> addOrFail(IndexEntry entry);
 
     CompletableFuture<Long> readLastClosedSecond(String type);
 
-    /** Closes the seconds of a type up to {@code second}, and completes when every later read will see that. */
-    CompletableFuture<Boolean> closeUpTo(String type, long second);
+    /**
+     * Closes an entity type's one-second buckets up to {@code second}, so that writers must use later ones. Completes
+     * with true when every later read will see that.
+     */
+    CompletableFuture<Boolean> closeSecondsUpToOrFail(String type, long second);
 
     /**
-     * Returns the first seconds with entries in a range, whose ends are included. One call covers at most one calendar
+     * Returns the earliest seconds in an inclusive range that have index entries. One call covers at most one calendar
      * day.
      */
     CompletableFuture<SecondsPage> findNonEmptySeconds(String type, long fromSecond, long toSecond);

@@ -32,18 +32,19 @@ public record IndexEntry(
     /** The year 2001 in microseconds, which separates timestamps in milliseconds from those in microseconds. */
     private static final long MIN_MICROS = 1_000_000_000_000_000L;
 
-    public static IndexEntry announcement(
+    public static IndexEntry ofAnnouncedWrite(
             long second, String persistenceId, long firstSequenceNr, long lastSequenceNr, long epoch) {
         return new IndexEntry(
                 second, persistenceId, firstSequenceNr, lastSequenceNr, announcementTimestamp(second, epoch));
     }
 
-    public static IndexEntry reindexed(
+    public static IndexEntry ofReindexedWrite(
             long second, String persistenceId, long firstSequenceNr, long lastSequenceNr, long storedMillis) {
         return new IndexEntry(second, persistenceId, firstSequenceNr, lastSequenceNr, storedMillis);
     }
 
-    public static IndexEntry unfenced(long second, String persistenceId, long firstSequenceNr, long lastSequenceNr) {
+    public static IndexEntry ofUnfencedWrite(
+            long second, String persistenceId, long firstSequenceNr, long lastSequenceNr) {
         return new IndexEntry(second, persistenceId, firstSequenceNr, lastSequenceNr, second * MICROS_PER_SECOND);
     }
 
@@ -55,16 +56,19 @@ public record IndexEntry(
         return cellTimestamp / MICROS_PER_SECOND == second + ANNOUNCEMENT_OFFSET_SECONDS;
     }
 
-    public boolean isAnnouncedUnder(long epoch) {
+    public boolean isAnnouncedUnderEpoch(long epoch) {
         return cellTimestamp == announcementTimestamp(second, epoch);
     }
 
-    /** Returns the second of the original write if this is a reindexed entry. */
+    /**
+     * Returns the second of the original write if this entry was added later, by the entity's recovery. Otherwise
+     * returns empty.
+     */
     public OptionalLong originalSecond() {
         return cellTimestamp < MIN_MICROS ? OptionalLong.of(cellTimestamp / 1000) : OptionalLong.empty();
     }
 
-    IndexEntry movedTo(long newSecond) {
+    IndexEntry withSecond(long newSecond) {
         long shift = originalSecond().isPresent() ? 0 : (newSecond - second) * MICROS_PER_SECOND;
         return new IndexEntry(newSecond, persistenceId, firstSequenceNr, lastSequenceNr, cellTimestamp + shift);
     }
@@ -77,7 +81,7 @@ public record IndexEntry(
         return new CassandraOffset(storeId, second, persistenceId, sequenceNr).toEventOffset();
     }
 
-    public String type() {
-        return EventIndex.typeOf(persistenceId);
+    public String entityType() {
+        return EventIndex.entityTypeOf(persistenceId);
     }
 }

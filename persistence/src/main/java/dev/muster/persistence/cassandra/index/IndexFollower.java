@@ -24,8 +24,8 @@ import org.slf4j.Logger;
  */
 public final class IndexFollower {
     /**
-     * The wait between closing a second and reading it. It exceeds the time for which a writer caches the last closed
-     * second, even if the writer's clock runs slow.
+     * The wait between closing a one-second bucket of the index to new entries and reading it. It exceeds the time for
+     * which a writer caches the last closed second, even if the writer's clock runs slow.
      */
     static final Duration CLOSE_PROPAGATION_DELAY = IndexWriter.CLOSED_SECOND_TTL.plusMillis(50);
 
@@ -41,7 +41,10 @@ public final class IndexFollower {
     private final String type;
     private final long idleSeconds;
 
-    /** Everything up to this second can be read. Written by one poll at a time, as are the next three fields. */
+    /**
+     * The last second whose index bucket is closed to new entries and can therefore be read. Written by one poll at a
+     * time, as are the next three fields.
+     */
     private volatile long lastClosedSecond = NONE;
 
     private volatile long pollCount;
@@ -57,7 +60,8 @@ public final class IndexFollower {
     /**
      * Creates a follower for one entity type.
      *
-     * @param idleInterval how often seconds without entries are closed, which bounds the range of each poll
+     * @param idleInterval how often the follower advances over seconds without index entries by closing them, which
+     *     bounds the time range that each poll queries
      */
     public IndexFollower(EventIndex index, AsyncClock clock, String type, Duration idleInterval) {
         this.index = index;
@@ -66,14 +70,20 @@ public final class IndexFollower {
         this.idleSeconds = Math.max(1, idleInterval.toSeconds());
     }
 
-    /** Returns the next readable seconds with entries. Waits for up to about a second, and may then return none. */
-    public CompletableFuture<SecondsPage> nextSeconds(long fromSecond) {
+    /**
+     * Returns the next seconds, starting at {@code fromSecond}, whose index buckets are complete and not empty. Waits
+     * for up to about a second, and may then return none.
+     */
+    public CompletableFuture<SecondsPage> nextReadableSeconds(long fromSecond) {
         return fromSecond <= lastClosedSecond
                 ? readClosedSeconds(fromSecond)
                 : joinOrStartPoll().thenCompose(polled -> readClosedSeconds(fromSecond));
     }
 
-    /** Readers that are up to date ask for the same range, and share the query. */
+    /**
+     * Returns the seconds from {@code fromSecond} whose index buckets are complete and not empty. Readers that are up
+     * to date request the same range, so they share one query.
+     */
     private synchronized CompletableFuture<SecondsPage> readClosedSeconds(long fromSecond) {
         long toSecond = lastClosedSecond;
         if (fromSecond > toSecond) {
@@ -94,7 +104,8 @@ public final class IndexFollower {
         if (poll.isDone()) {
             poll = lastClosedSecond == NONE
                     ? index.readLastClosedSecond(type)
-                            .thenCompose(stored -> closeUpTo(Math.max(stored, currentSecond() - 1)))
+                            .thenCompose(
+                                    stored -> closeSecondsAndAwaitWritersOrFail(Math.max(stored, currentSecond() - 1)))
                     : clock.completeAfter(Duration.ofMillis(1001 - Math.floorMod(clock.millis(), 1000)))
                             .thenCompose(nextSecond -> closeNewSeconds());
         }
@@ -114,18 +125,21 @@ public final class IndexFollower {
                 : completedFuture(List.of());
         return findNonEmptySeconds(fromSecond, endOfDay)
                 .thenCombine(ahead, (near, far) -> {
-                    long future = takeDueFutureSecond(Math.max(lastOf(near), lastOf(far)), nowSecond);
+                    long future = pollFutureSecondDueForClosing(Math.max(lastOf(near), lastOf(far)), nowSecond);
                     boolean hasPastEntries = !near.isEmpty() && near.get(0) < nowSecond;
                     return Math.max(
                             future, hasPastEntries || nowSecond - fromSecond >= idleSeconds ? nowSecond - 1 : NONE);
                 })
-                .thenCompose(target -> target < fromSecond ? completedFuture(true) : closeUpTo(target));
+                .thenCompose(target ->
+                        target < fromSecond ? completedFuture(true) : closeSecondsAndAwaitWritersOrFail(target));
     }
 
     /**
-     * Returns a future second that was seen long enough ago to be closed, or {@link #NONE}, and remembers the next one.
+     * Handles index entries dated in the future, which a wrong clock causes. Returns the future second noted by an
+     * earlier call once {@link #FUTURE_CLOSE_DELAY} has passed, so that the caller can close and read it, and then
+     * notes the next one. Returns {@link #NONE} if no second is due.
      */
-    private long takeDueFutureSecond(long lastNonEmptySecond, long nowSecond) {
+    private long pollFutureSecondDueForClosing(long lastNonEmptySecond, long nowSecond) {
         ObservedSecond seen = futureSecond;
         if (seen != null && clock.nanos() - seen.nanos() < FUTURE_CLOSE_DELAY.toNanos()) {
             return NONE;
@@ -137,15 +151,15 @@ public final class IndexFollower {
         return due;
     }
 
-    private CompletableFuture<Boolean> closeUpTo(long second) {
+    private CompletableFuture<Boolean> closeSecondsAndAwaitWritersOrFail(long second) {
         warnIfAheadOfClock(second - currentSecond());
-        return index.closeUpTo(type, second)
+        return index.closeSecondsUpToOrFail(type, second)
                 .thenCompose(written -> clock.completeAfter(CLOSE_PROPAGATION_DELAY))
                 .thenCompose(propagated -> index.readLastClosedSecond(type))
                 .thenApply(stored -> {
-                    if (stored
-                            // Writers would not see the second as closed either, so their events would be missed.
-                            < second) {
+                    // Fail if the store does not show the closed second that was just written. Writers would keep
+                    // adding entries to seconds that readers have passed, and those events would be missed.
+                    if (stored < second) {
                         throw new IllegalStateException(
                                 "The table news_closed was modified externally: expected " + second + " for [" + type
                                         + "], but found " + stored + ". Restart the reader from its last offset.");

@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * waits longer than that between closing a second and reading it.
  */
 public final class IndexWriter {
-    /** How long the last closed second may be cached. */
+    /** How long a writer may cache the last second that readers have closed to new index entries. */
     static final Duration CLOSED_SECOND_TTL = Duration.ofMillis(200);
 
     private final EventIndex index;
@@ -31,7 +31,8 @@ public final class IndexWriter {
     }
 
     /**
-     * A cached, possibly pending query for the last closed second of an entity type.
+     * A cached, possibly pending query for the last second that readers have closed to new index entries of an entity
+     * type.
      *
      * @param previousResult the result of the previous query
      */
@@ -47,69 +48,80 @@ public final class IndexWriter {
     }
 
     /**
-     * Indexes events that are about to be written under the fence {@code epoch}. Readers wait for the outcome of that
-     * write.
+     * Adds an index entry for events before they are written by the owner with the fence {@code epoch}. Readers that
+     * find the entry wait for the outcome of that write.
      */
-    public CompletableFuture<IndexEntry> announce(
+    public CompletableFuture<IndexEntry> indexBeforeWrite(
             WriteClock writeClock, long firstSequenceNr, long lastSequenceNr, long epoch) {
         long second = chooseOpenSecond(writeClock, 0);
         return add(
                 writeClock,
-                IndexEntry.announcement(second, writeClock.persistenceId(), firstSequenceNr, lastSequenceNr, epoch),
+                IndexEntry.ofAnnouncedWrite(second, writeClock.persistenceId(), firstSequenceNr, lastSequenceNr, epoch),
                 0);
     }
 
     /**
-     * Indexes announced events again if their second was closed during the write, because readers of earlier releases
-     * do not wait.
+     * Called after a write that was indexed in advance. If readers closed the entry's one-second bucket during the
+     * write, this adds the entry again under a later second, because readers of earlier releases do not wait for
+     * pending writes.
      */
-    public CompletableFuture<IndexEntry> confirmAnnouncement(WriteClock writeClock, IndexEntry announced) {
-        return moveIfClosed(writeClock, announced, 0);
+    public CompletableFuture<IndexEntry> reindexIfClosedDuringWrite(WriteClock writeClock, IndexEntry announced) {
+        return reindexIfSecondClosed(writeClock, announced, 0);
     }
 
     /** Indexes the events of an unfenced write in parallel with the write, and completes when both are done. */
     public CompletableFuture<IndexEntry> addDuringWrite(
             WriteClock writeClock, long firstSequenceNr, long lastSequenceNr, CompletableFuture<Boolean> write) {
-        IndexEntry entry = IndexEntry.unfenced(
+        IndexEntry entry = IndexEntry.ofUnfencedWrite(
                 chooseOpenSecond(writeClock, 0), writeClock.persistenceId(), firstSequenceNr, lastSequenceNr);
-        // The write comes first so that its failure is the one reported if both fail.
-        return write.thenCombine(index.add(entry), (stored, added) -> entry)
-                .thenCompose(added -> moveIfClosed(writeClock, added, 0));
+        // The event write is the first operand of {@code thenCombine}, so that its failure is the one reported if the
+        // index write fails too.
+        return write.thenCombine(index.addOrFail(entry), (stored, added) -> entry)
+                .thenCompose(added -> reindexIfSecondClosed(writeClock, added, 0));
     }
 
     /**
-     * Indexes the last write of a recovered entity again, because it may have been unfenced or made by an earlier
-     * release.
+     * Indexes the last write of a recovered entity again. Its writer may have crashed before indexing it, if it skipped
+     * the ownership check or ran an earlier release.
      */
     public CompletableFuture<IndexEntry> reindex(
             WriteClock writeClock, long firstSequenceNr, long lastSequenceNr, long storedMillis) {
         long second = chooseOpenSecond(writeClock, 0);
         return add(
                 writeClock,
-                IndexEntry.reindexed(second, writeClock.persistenceId(), firstSequenceNr, lastSequenceNr, storedMillis),
+                IndexEntry.ofReindexedWrite(
+                        second, writeClock.persistenceId(), firstSequenceNr, lastSequenceNr, storedMillis),
                 0);
     }
 
     private CompletableFuture<IndexEntry> add(WriteClock writeClock, IndexEntry entry, int moveCount) {
-        return index.add(entry).thenCompose(added -> moveIfClosed(writeClock, entry, moveCount));
+        return index.addOrFail(entry).thenCompose(added -> reindexIfSecondClosed(writeClock, entry, moveCount));
     }
 
-    private CompletableFuture<IndexEntry> moveIfClosed(WriteClock writeClock, IndexEntry entry, int moveCount) {
-        return getOrRefreshQuery(entry.type())
+    private CompletableFuture<IndexEntry> reindexIfSecondClosed(
+            WriteClock writeClock, IndexEntry entry, int moveCount) {
+        return getOrRefreshClosedSecondQuery(entry.entityType())
                 .closed()
                 .thenCompose(closed -> entry.second() > closed
                         ? completedFuture(entry)
-                        : add(writeClock, entry.movedTo(chooseOpenSecond(writeClock, moveCount + 1)), moveCount + 1));
+                        : add(
+                                writeClock,
+                                entry.withSecond(chooseOpenSecond(writeClock, moveCount + 1)),
+                                moveCount + 1));
     }
 
-    /** Moves further ahead after repeated attempts, in case seconds are closed faster than an entry can be written. */
+    /**
+     * Chooses the one-second bucket for an index entry: the current second, or a later one if readers have closed that.
+     * It moves further ahead after repeated attempts, in case buckets are closed faster than an entry can be written.
+     */
     private long chooseOpenSecond(WriteClock writeClock, int moveCount) {
         long open = Math.max(
-                clock.millis() / 1000, getOrRefreshQuery(writeClock.type()).latestResult() + 1);
+                clock.millis() / 1000,
+                getOrRefreshClosedSecondQuery(writeClock.entityType()).latestResult() + 1);
         return writeClock.assignIndexSecond(open + moveCount / 2);
     }
 
-    private ClosedSecondQuery getOrRefreshQuery(String type) {
+    private ClosedSecondQuery getOrRefreshClosedSecondQuery(String type) {
         long nowNanos = clock.nanos();
         ClosedSecondQuery cached = queriesByType.get(type);
         if (cached != null && cached.isValid(nowNanos)) {

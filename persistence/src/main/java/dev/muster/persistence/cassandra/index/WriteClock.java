@@ -17,8 +17,8 @@ public final class WriteClock {
         return persistenceId;
     }
 
-    String type() {
-        return EventIndex.typeOf(persistenceId);
+    String entityType() {
+        return EventIndex.entityTypeOf(persistenceId);
     }
 
     /** Returns the timestamp for the next write. */

@@ -16,13 +16,19 @@ import org.jspecify.annotations.Nullable;
  * its entity and each entity to its last event, so a broken link reveals which events were lost.
  */
 final class EventChainRepair {
-    /** Temporary tables for the index entries found in the damaged file. They exist only during a rescue. */
+    /**
+     * Creates temporary tables for the entries of SQLite's indexes that were found in the damaged file. Those entries
+     * identify entities and snapshots whose table rows are lost.
+     */
     static final List<String> TEMP_TABLES = List.of(
             "CREATE TEMP TABLE key (persistence_id, number, PRIMARY KEY (number, persistence_id)) WITHOUT ROWID", """
             CREATE TEMP TABLE snapshot_key (persistence_id, sequence_nr, number,
                 PRIMARY KEY (persistence_id, sequence_nr)) WITHOUT ROWID""");
 
-    /** Removes events that a later tombstone covers and events that were found twice, then computes the new links. */
+    /**
+     * Statements that remove events which a later deletion marker covers and events which were found twice, and then
+     * compute each remaining event's predecessor within its entity.
+     */
     private static final List<String> CLEAN_UP = List.of(
             """
             CREATE TEMP TABLE deleted AS
@@ -48,8 +54,9 @@ final class EventChainRepair {
             "CREATE INDEX temp.tail_of ON tail (entity)");
 
     /**
-     * Finds missing ranges of events, and whether a snapshot covers each. Snapshots of another schema of an entity's
-     * state are stored under its id with {@code #2} appended to the type name.
+     * Finds the ranges of sequence numbers that each entity has lost, and whether a snapshot covers each range. It also
+     * considers snapshots in an entity's second state schema, which are stored with {@code #2} appended to the type
+     * name.
      */
     private static final String GAPS = """
             SELECT persistence_id, first, last,
@@ -105,8 +112,9 @@ final class EventChainRepair {
     }
 
     /**
-     * Recreates missing entity rows. The persistence id may survive in an index entry, but those look the same as the
-     * index entries of states.
+     * Recreates the rows of the {@code entity} table that were lost although some of their events survived. The
+     * persistence id is recovered from the remains of SQLite's index on that table. Entries of the {@code state}
+     * table's index look the same, so the entity gets a placeholder id unless exactly one entry matches.
      */
     private void restoreEntityRows() throws SQLException {
         List<Long> orphanedKeys = new ArrayList<>();
@@ -132,7 +140,10 @@ final class EventChainRepair {
         }
     }
 
-    /** Returns null unless exactly one index entry matches. */
+    /**
+     * Returns the persistence id of a lost {@code entity} row, looked up by its row id among the rescued entries of
+     * SQLite's indexes. Returns null unless exactly one entry matches.
+     */
     private @Nullable String findPersistenceId(long entityKey) throws SQLException {
         try (ResultSet ids =
                 statement.executeQuery(LOST_KEYS.replace("ORDER BY", "AND number = " + entityKey + " ORDER BY"))) {

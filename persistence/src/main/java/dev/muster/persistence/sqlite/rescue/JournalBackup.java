@@ -66,8 +66,8 @@ public final class JournalBackup {
     }
 
     /**
-     * Uses VACUUM INTO, because SQLite's backup API restarts after every commit of another process and would never
-     * finish on a busy file.
+     * Copies the journal with VACUUM INTO. SQLite's backup API restarts after every commit of another process, and
+     * would never finish on a busy file.
      */
     private static void vacuumInto(Path journal, Path copy) throws SQLException {
         try (Connection connection = ReadOnlyAccess.open(journal);

@@ -56,7 +56,7 @@ record JournalInspection(
                 Statement statement = connection.createStatement()) {
             statement.execute("BEGIN");
             requireCompatible(file, statement);
-            List<String> faults = checkIntegrity(statement);
+            List<String> faults = findIntegrityErrors(statement);
             if (!faults.isEmpty()) {
                 return new JournalInspection(0, 0, 0, 0, 0, faults);
             }
@@ -107,12 +107,13 @@ record JournalInspection(
 
     static IllegalArgumentException unreadableException(Path file, SQLException failed) {
         return new IllegalArgumentException(
-                "[" + file + "] " + diagnose(file, failed) + "; muster ctl journal rescue saves what can still be read",
+                "[" + file + "] " + describeWhyUnreadable(file, failed)
+                        + "; muster ctl journal rescue saves what can still be read",
                 failed);
     }
 
     /** Diagnoses the file from its header, because SQLite itself reports only that it is malformed. */
-    private static String diagnose(Path file, SQLException failed) {
+    private static String describeWhyUnreadable(Path file, SQLException failed) {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             ByteBuffer header = WalFrames.readBytes(channel, 0, HEADER_BYTES);
             if (!isSqliteHeader(header)) {
@@ -132,16 +133,18 @@ record JournalInspection(
                 && US_ASCII.decode(header.slice(0, MAGIC.length())).toString().equals(MAGIC);
     }
 
-    private static List<String> checkIntegrity(Statement statement) throws SQLException {
+    private static List<String> findIntegrityErrors(Statement statement) throws SQLException {
         List<String> faults = new ArrayList<>();
         try (ResultSet rows = statement.executeQuery("PRAGMA integrity_check(" + MAX_FAULTS + ")")) {
             while (rows.next()) {
                 faults.add(rows.getString(1));
             }
         } catch (SQLException damaged) {
+            // If faults were already collected, the exception can be ignored: they include the damaged page that
+            // aborted the check.
             if (faults.isEmpty()) {
                 throw damaged;
-            } // Otherwise the check has already reported the page that aborted it.
+            }
         }
         faults.remove("ok");
         long brokenLinks = faults.isEmpty() ? queryLong(statement, COUNT_BROKEN_LINKS) : 0;

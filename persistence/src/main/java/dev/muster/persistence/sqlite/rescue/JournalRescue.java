@@ -16,7 +16,8 @@ import org.sqlite.SQLiteConfig;
 
 /**
  * Copies every readable row of a damaged journal into a new one. It reads each page independently, so it also finds
- * rows that are reachable only through a damaged page. If a row is lost, its key is taken from the indexes.
+ * rows that are reachable only through a damaged page. If a row is lost, its persistence id is recovered from SQLite's
+ * indexes where possible.
  *
  * @param saved the contents of the new journal
  * @param losses the data that could not be rescued
@@ -76,7 +77,10 @@ record JournalRescue(JournalInspection saved, RescueLosses losses) {
         }
     }
 
-    /** Skips the check if the header is damaged. The rows found in the file then determine whether it is a journal. */
+    /**
+     * Rejects a file whose header shows another application or an unsupported schema version. Skips the check if the
+     * header is damaged; the rows found in the file then determine whether it is a journal.
+     */
     private static void requireCompatible(Path damaged, RawPageFile pages) {
         ByteBuffer header = pages.readPage(1);
         if (header != null && JournalInspection.isSqliteHeader(header)) {
@@ -89,7 +93,7 @@ record JournalRescue(JournalInspection saved, RescueLosses losses) {
         JournalConnection.open(SqliteSettings.of(target)).close();
         try (Connection journal = SqliteConnections.open(target, new SQLiteConfig());
                 Statement statement = journal.createStatement()) {
-            // Safe, because the file is synced before it gets its final name.
+            // Turning off SQLite's fsync is safe here, because the new file is synced before it gets its final name.
             statement.execute("PRAGMA synchronous = OFF");
             for (String table : EventChainRepair.TEMP_TABLES) {
                 statement.execute(table);
@@ -110,7 +114,8 @@ record JournalRescue(JournalInspection saved, RescueLosses losses) {
         }
         int lostPages = 0;
         for (int page = 1; page <= pages.pageCount(); page++) {
-            lostPages += pages.isOnFreelist(page) || pages.isLockBytePage(page) || reader.isUsed(page) ? 0 : 1;
+            lostPages +=
+                    pages.isOnFreelist(page) || pages.isLockBytePage(page) || reader.wasReadSuccessfully(page) ? 0 : 1;
         }
         if (lostPages > 0) {
             losses.add("any other data on " + lostPages + " of " + pages.pageCount() + " pages, which are unreadable");

@@ -51,7 +51,7 @@ final class PageRecordReader {
     }
 
     /** Returns whether the page was read successfully, as a b-tree page or an overflow page. */
-    boolean isUsed(int page) {
+    boolean wasReadSuccessfully(int page) {
         return used.get(page);
     }
 
@@ -71,7 +71,7 @@ final class PageRecordReader {
         for (int i = 0;
                 isBTreePage && type != TABLE_INTERIOR && i < cells && pointers + 2 * i < page.limit() - 1;
                 i++) {
-            isIntact &= readCell(page, page.getShort(pointers + 2 * i) & 0xffff, type, sink);
+            isIntact &= tryReadCell(page, page.getShort(pointers + 2 * i) & 0xffff, type, sink);
         }
         if (isIntact) {
             used.set(pageNumber);
@@ -79,7 +79,7 @@ final class PageRecordReader {
     }
 
     /** Returns whether the cell could be decoded. */
-    private boolean readCell(ByteBuffer page, int cellOffset, int type, RecordSink sink) throws SQLException {
+    private boolean tryReadCell(ByteBuffer page, int cellOffset, int type, RecordSink sink) throws SQLException {
         PageRecord record;
         try {
             record = decodeCell(page, cellOffset, type);

@@ -32,7 +32,8 @@ final class RawPageFile implements AutoCloseable {
     private RawPageFile(FileChannel file, @Nullable FileChannel walFile) throws IOException {
         this.file = file;
         this.walFile = walFile;
-        // The database file is not a valid log, so it parses as an empty one.
+        // If there is no write-ahead log, parse the database file in its place: it has no valid log header, so the
+        // result is an empty log.
         this.wal = WalFrames.parse(walFile == null ? file : walFile);
         int declared = WalFrames.readBytes(file, 0, HEADER_BYTES).limit() < HEADER_BYTES ? 0 : readDeclaredPageSize();
         this.pageBytes =
@@ -76,8 +77,8 @@ final class RawPageFile implements AutoCloseable {
     }
 
     /**
-     * Makes the pages after a damaged frame of the write-ahead log visible from now on, and returns their numbers.
-     * SQLite itself ignores them.
+     * Makes {@link #readPage} also use the committed write-ahead log frames that follow a damaged frame, and returns
+     * their page numbers. SQLite itself ignores those frames.
      */
     Set<Integer> includeWalFramesAfterDamage() {
         return wal.includeFramesAfterDamage();

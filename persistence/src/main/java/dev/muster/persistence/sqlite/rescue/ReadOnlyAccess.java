@@ -20,7 +20,8 @@ final class ReadOnlyAccess {
     static Connection open(Path file) throws SQLException {
         SQLiteConfig config = new SQLiteConfig();
         config.setReadOnly(true);
-        // An open database always has a write-ahead log, even if it is empty. Without one, there can be no writer.
+        // A database that any process has open always has a write-ahead log, even if it is empty. Without one there can
+        // be no writer, so the file can be opened as immutable.
         String uriParameters = Files.exists(JournalFiles.walPathOf(file)) ? "" : "?immutable=1";
         return SqliteConnections.open(file, file.toUri() + uriParameters, config);
     }

@@ -34,7 +34,10 @@ final class RowCopier implements PageRecordReader.RecordSink {
                     serializer_manifest = excluded.serializer_manifest, payload = excluded.payload
                 WHERE excluded.revision > revision"""),
         STORE(true, "TI", "UPDATE store SET identity = ?, ordinal = max(ordinal, ?)"),
-        /** The store row before the first event, when it has no ordinal column yet. */
+        /**
+         * The single row of the {@code store} table as it is before the first event is written, when it has no value
+         * for the {@code ordinal} column yet.
+         */
         NEW_STORE(true, "T", "UPDATE store SET identity = ?"),
         /** An entry of the persistence id index of the entity table or the state table. */
         KEY(false, "TI", "INSERT INTO key VALUES (?, ?) ON CONFLICT DO NOTHING"),
@@ -74,7 +77,10 @@ final class RowCopier implements PageRecordReader.RecordSink {
 
     private final Map<TargetTable, PreparedStatement> insertions = new EnumMap<>(TargetTable.class);
 
-    /** Creates a copier for a journal that also has the temporary tables {@code key} and {@code snapshot_key}. */
+    /**
+     * Creates a copier into a new journal. That journal must already have the temporary tables for rescued index
+     * entries, {@code key} and {@code snapshot_key}.
+     */
     RowCopier(Connection journal) throws SQLException {
         for (TargetTable table : TargetTable.values()) {
             insertions.put(table, journal.prepareStatement(table.insertion));

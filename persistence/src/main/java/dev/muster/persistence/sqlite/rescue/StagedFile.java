@@ -38,7 +38,10 @@ final class StagedFile implements AutoCloseable {
         createTempFile(permissionSource);
     }
 
-    /** The file must stay empty, because SQLite writes only into an empty target. */
+    /**
+     * Creates the empty temporary file with the permissions of {@code permissionSource}. Nothing is written to it,
+     * because SQLite's VACUUM INTO accepts only an empty target.
+     */
     private void createTempFile(Path permissionSource) {
         try {
             Files.createFile(tempPath);

@@ -59,7 +59,10 @@ final class WalFrames {
         return pageCount;
     }
 
-    /** Makes the frames after a damaged one visible from now on, and returns their page numbers. */
+    /**
+     * Makes {@link #readPage} also use the committed frames that follow a damaged frame, and returns their page
+     * numbers.
+     */
     Set<Integer> includeFramesAfterDamage() {
         committed.putAll(afterDamage);
         return afterDamage.keySet();

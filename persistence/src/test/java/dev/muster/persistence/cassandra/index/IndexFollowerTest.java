@@ -69,12 +69,12 @@ class IndexFollowerTest {
         follow(new IndexFollower(index, clock, "Type", Duration.ofMinutes(1)), SimulatedIndex.FIRST_SECOND, seen);
         runUntil(index, Duration.ofSeconds(5));
         long farAhead = clock.millis() / 1000 + Duration.ofDays(2).toSeconds();
-        var unused = index.closeUpTo("Type", farAhead);
+        var unused = index.closeSecondsUpToOrFail("Type", farAhead);
 
         List<Long> listed = new ArrayList<>();
         for (int second = 6; second < 106; second++) {
             runUntil(index, Duration.ofSeconds(second));
-            CompletableFuture<IndexEntry> entry = writer.announce(new WriteClock("Type|" + second), 1, 1, 1);
+            CompletableFuture<IndexEntry> entry = writer.indexBeforeWrite(new WriteClock("Type|" + second), 1, 1, 1);
             runUntil(index, Duration.ofSeconds(second).plusMillis(900));
             listed.add(entry.join().second());
         }
@@ -91,7 +91,7 @@ class IndexFollowerTest {
         AsyncClock clock = index.clock(Duration.ZERO);
         IndexWriter writer = new IndexWriter(index, clock);
         long ahead = clock.millis() / 1000 + Duration.ofHours(1).toSeconds();
-        var unused = index.closeUpTo("Type", ahead);
+        var unused = index.closeSecondsUpToOrFail("Type", ahead);
         List<List<Long>> seenByNode = new ArrayList<>();
         for (int node = 0; node < 6; node++) {
             runUntil(index, Duration.ofSeconds(node + 1));
@@ -107,7 +107,7 @@ class IndexFollowerTest {
         List<CompletableFuture<IndexEntry>> entries = new ArrayList<>();
         for (long millis = 10_000; millis < 110_000; millis += 100) {
             runUntil(index, Duration.ofMillis(millis));
-            entries.add(writer.announce(new WriteClock("Type|" + millis), 1, 1, 1));
+            entries.add(writer.indexBeforeWrite(new WriteClock("Type|" + millis), 1, 1, 1));
         }
         runUntil(index, Duration.ofMinutes(2));
 
@@ -117,7 +117,7 @@ class IndexFollowerTest {
     }
 
     private static void follow(IndexFollower follower, long from, List<Long> seen) {
-        var unused = follower.nextSeconds(from).thenAccept(found -> {
+        var unused = follower.nextReadableSeconds(from).thenAccept(found -> {
             seen.addAll(found.nonEmpty());
             follow(follower, found.next(), seen);
         });
@@ -213,11 +213,11 @@ class IndexFollowerTest {
             long next = entity.storedMillis.size() + 1L;
             long millis = writeClock.nextMillis(clock.millis());
             CompletableFuture<IndexEntry> written = indexWriter
-                    .announce(writeClock, next, next, epoch)
+                    .indexBeforeWrite(writeClock, next, next, epoch)
                     .thenCompose(entry -> run.index
                             .request(() -> entity.epoch == epoch && entity.storedMillis.add(millis))
                             .thenCompose(stored -> stored
-                                    ? indexWriter.confirmAnnouncement(writeClock, entry)
+                                    ? indexWriter.reindexIfClosedDuringWrite(writeClock, entry)
                                     : CompletableFuture.failedFuture(new IllegalStateException("refused"))));
             var unused = written.thenAccept(stored -> {
                 entity.acknowledged = Math.max(entity.acknowledged, next);
@@ -245,7 +245,7 @@ class IndexFollowerTest {
         }
 
         private void next(long from) {
-            var unused = follower.nextSeconds(from).thenAccept(found -> {
+            var unused = follower.nextReadableSeconds(from).thenAccept(found -> {
                 CompletableFuture<List<IndexEntry>> all = completedFuture(new ArrayList<>());
                 for (long second : found.nonEmpty()) {
                     all = all.thenCombine(run.index.entries(second), (into, entries) -> {

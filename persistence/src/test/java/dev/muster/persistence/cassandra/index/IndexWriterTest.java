@@ -13,7 +13,7 @@ class IndexWriterTest {
     /** An index whose {@code add} always fails. */
     private static final class BrokenIndex implements EventIndex {
         @Override
-        public CompletableFuture<Boolean> add(IndexEntry entry) {
+        public CompletableFuture<Boolean> addOrFail(IndexEntry entry) {
             return failedFuture(new IllegalStateException("timed out"));
         }
 
@@ -23,7 +23,7 @@ class IndexWriterTest {
         }
 
         @Override
-        public CompletableFuture<Boolean> closeUpTo(String type, long second) {
+        public CompletableFuture<Boolean> closeSecondsUpToOrFail(String type, long second) {
             return completedFuture(true);
         }
 

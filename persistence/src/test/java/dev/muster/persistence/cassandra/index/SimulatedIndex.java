@@ -97,7 +97,7 @@ final class SimulatedIndex implements EventIndex {
     }
 
     @Override
-    public CompletableFuture<Boolean> add(IndexEntry entry) {
+    public CompletableFuture<Boolean> addOrFail(IndexEntry entry) {
         return request(() -> seconds.computeIfAbsent(entry.second(), second -> new ArrayList<>())
                 .add(entry));
     }
@@ -108,7 +108,7 @@ final class SimulatedIndex implements EventIndex {
     }
 
     @Override
-    public CompletableFuture<Boolean> closeUpTo(String type, long second) {
+    public CompletableFuture<Boolean> closeSecondsUpToOrFail(String type, long second) {
         return request(() -> {
             closed = Math.max(closed, second);
             return true;

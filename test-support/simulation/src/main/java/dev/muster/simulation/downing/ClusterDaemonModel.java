@@ -12,7 +12,10 @@ import dev.muster.simulation.StateDigest;
  * <p>Nodes are identified by their index in {@link NodeTable}, and a {@code long} is a bit mask of nodes.
  */
 public final class ClusterDaemonModel {
-    /** The number of ticks that a downed node waits for the others to see its status before it terminates. */
+    /**
+     * The maximum number of periodic ticks for which a downed node keeps running, so that gossip can spread its down
+     * status before it terminates.
+     */
     private static final int MAX_TICKS_WHILE_DOWN = 4;
 
     private final NodeTable nodeTable;
@@ -26,8 +29,8 @@ public final class ClusterDaemonModel {
     private boolean isTerminated;
 
     /**
-     * Creates a node that is not yet a member. If it leads for {@code weaklyUpTicks} ticks without convergence, it
-     * moves joining members to weakly up.
+     * Creates a node that is not yet a member. If it is the leader and the gossip does not converge for
+     * {@code weaklyUpTicks} ticks, it moves joining members to Pekko's WeaklyUp status.
      */
     public ClusterDaemonModel(NodeTable nodeTable, int self, int weaklyUpTicks) {
         this.nodeTable = nodeTable;
@@ -47,8 +50,11 @@ public final class ClusterDaemonModel {
         return copy;
     }
 
-    /** Adds the state to the digest, except for the gossip. */
-    public void addToDigest(StateDigest digest) {
+    /**
+     * Adds this node's state, except for its gossip, to the hash with which the model checker recognizes states that it
+     * has already visited.
+     */
+    public void addToStateHash(StateDigest digest) {
         digest.add(exitingConfirmed);
         digest.add(Math.min(ticksWithoutConvergence, weaklyUpTicks));
         digest.add(downTicks + (isExiting ? 64 : 0));
@@ -83,7 +89,7 @@ public final class ClusterDaemonModel {
      * Handles a join request and returns whether to reply with a welcome. If an earlier node at the same address is
      * still a member, that node is downed first and the joiner has to retry.
      */
-    public boolean handleJoinRequest(int joiner) {
+    public boolean tryAdmitJoiner(int joiner) {
         if (isTerminated || !isMember() || isDownOrExiting(self)) {
             return false;
         }
@@ -95,9 +101,9 @@ public final class ClusterDaemonModel {
             if (gossip.phase(previousNode) != Phase.DOWN) {
                 commitGossip(gossip.withReachability(
                         self,
-                        gossip.unreachableFrom(self) & ~terminatedNodes() & ~membersAtAddress,
-                        terminatedNodes() | membersAtAddress));
-                down(previousNode);
+                        gossip.unreachableFrom(self) & ~terminatedNodesMask() & ~membersAtAddress,
+                        terminatedNodesMask() | membersAtAddress));
+                markDown(previousNode);
             }
             return false;
         }
@@ -115,7 +121,7 @@ public final class ClusterDaemonModel {
         }
     }
 
-    public void leave(int member) {
+    public void markLeaving(int member) {
         if (gossip.isMember(member)
                 && BitMasks.contains(
                         gossip.membersIn(Phase.JOINING, Phase.WEAKLY_UP) | gossip.membersIn(Phase.UP), member)) {
@@ -124,22 +130,22 @@ public final class ClusterDaemonModel {
     }
 
     /**
-     * Terminates this node after its hand-off has finished. Returns the two most likely leaders, which must be sent the
-     * exit confirmation.
+     * Terminates this leaving node after it has handed off its shards. Returns a bit mask of the two members most
+     * likely to be the leader, which the caller must notify that the exit is complete.
      */
-    public long completeExit() {
+    public long terminateAndGetLeadersToNotify() {
         gossip = gossip.withSeenBy(BitMasks.of(self));
         isTerminated = true;
         long others = gossip.members() & ~BitMasks.of(self);
-        long first = leaderOf(others);
-        return first | leaderOf(others & ~first);
+        long first = leaderMaskAmong(others);
+        return first | leaderMaskAmong(others & ~first);
     }
 
     public void onExitingConfirmed(int member) {
         exitingConfirmed |= BitMasks.of(member);
     }
 
-    public void down(int member) {
+    public void markDown(int member) {
         if (gossip.isMember(member) && gossip.phase(member) != Phase.DOWN) {
             commitGossip(gossip.withPhase(member, Phase.DOWN));
         }
@@ -148,25 +154,25 @@ public final class ClusterDaemonModel {
     // ---- gossip
 
     /** Returns the members that this node may gossip to, which excludes those that it has marked unreachable. */
-    public long gossipTargets() {
+    public long gossipTargetsMask() {
         return gossip.members() & ~BitMasks.of(self) & ~gossip.unreachableFrom(self);
     }
 
     /**
      * Merges the received gossip, and returns whether this node should reply with its own because the sender is behind.
      */
-    public boolean receiveGossip(int from, GossipModel remote) {
-        if (isTerminated || !BitMasks.contains(gossipTargets(), from) || !remote.isMember(self)) {
+    public boolean mergeGossipAndCheckReplyNeeded(int from, GossipModel remote) {
+        if (isTerminated || !BitMasks.contains(gossipTargetsMask(), from) || !remote.isMember(self)) {
             return false;
         }
-        GossipModel.VersionOrder versionOrder = remote.compare(gossip);
+        GossipModel.VersionOrder versionOrder = remote.compareVectorClocks(gossip);
         GossipModel winner = switch (versionOrder) {
-            case SAME -> gossip.withSeenBy(remote.seen());
+            case SAME -> gossip.withSeenBy(remote.seenByMask());
             case BEFORE -> gossip;
             case AFTER -> remote;
             case CONCURRENT -> remote.merge(gossip);
         };
-        boolean isUnseenBySender = !isExiting && !BitMasks.contains(remote.seen(), self);
+        boolean isUnseenBySender = !isExiting && !BitMasks.contains(remote.seenByMask(), self);
         gossip = isExiting ? winner : winner.withSeenBy(BitMasks.of(self));
         isExiting |= BitMasks.contains(gossip.membersIn(Phase.EXITING), self);
         return versionOrder == GossipModel.VersionOrder.BEFORE
@@ -178,10 +184,10 @@ public final class ClusterDaemonModel {
         gossip = changed.withNewVersion(self, isExiting ? 0 : BitMasks.of(self));
     }
 
-    private long terminatedNodes() {
+    private long terminatedNodesMask() {
         long terminated = 0;
         for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
-            terminated |= gossip.isTerminated(self, nodeIndex) ? BitMasks.of(nodeIndex) : 0;
+            terminated |= gossip.isMarkedTerminatedBy(self, nodeIndex) ? BitMasks.of(nodeIndex) : 0;
         }
         return terminated;
     }
@@ -190,9 +196,9 @@ public final class ClusterDaemonModel {
      * Replaces the set of members that this node observes as unreachable. A node marked as terminated never becomes
      * reachable again.
      */
-    public void updateReachability(long unavailable) {
-        long terminated = terminatedNodes();
-        long next = unavailable & gossip.members() & ~BitMasks.of(self) & ~terminated;
+    public void updateReachability(long unreachableMask) {
+        long terminated = terminatedNodesMask();
+        long next = unreachableMask & gossip.members() & ~BitMasks.of(self) & ~terminated;
         if (isMember() && (next | terminated) != gossip.unreachableFrom(self)) {
             commitGossip(gossip.withReachability(self, next, terminated));
         }
@@ -202,7 +208,7 @@ public final class ClusterDaemonModel {
 
     /** Runs periodically on every node. On convergence, the leader advances members to their next status. */
     public void runLeaderActions() {
-        if (BitMasks.contains(leaderOf(gossip.members()), self)) {
+        if (BitMasks.contains(leaderMaskAmong(gossip.members()), self)) {
             if (isConverged()) {
                 ticksWithoutConvergence = 0;
                 advanceMemberStatuses();
@@ -219,19 +225,19 @@ public final class ClusterDaemonModel {
             }
         }
         exitingConfirmed &= gossip.members();
-        stopIfDown();
+        terminateIfDowned();
     }
 
-    private void stopIfDown() {
+    private void terminateIfDowned() {
         long down = gossip.membersIn(Phase.DOWN);
         if (BitMasks.contains(down, self)) {
-            long waiting = down & ~gossip.unreachableFromAny(-1) & ~gossip.seen();
+            long waiting = down & ~gossip.unreachableFromAny(-1) & ~gossip.seenByMask();
             isTerminated |= downTicks >= MAX_TICKS_WHILE_DOWN || waiting == 0;
             downTicks++;
         }
     }
 
-    private long leaderOf(long members) {
+    private long leaderMaskAmong(long members) {
         long candidates =
                 members & ~gossip.membersIn(Phase.DOWN) & ~(gossip.unreachableFromAny(-1) & ~BitMasks.of(self));
         long[] ranks = {
@@ -242,14 +248,14 @@ public final class ClusterDaemonModel {
         };
         for (long rank : ranks) {
             if ((candidates & rank) != 0) {
-                return lowestAddress(candidates & rank);
+                return lowestAddressNodeMask(candidates & rank);
             }
         }
         return 0;
     }
 
     /** Returns a bit mask that contains only the node with the lowest address. */
-    private long lowestAddress(long nodes) {
+    private long lowestAddressNodeMask(long nodes) {
         int first = Long.numberOfTrailingZeros(nodes);
         for (long remaining = nodes; remaining != 0; remaining &= remaining - 1) {
             int nodeIndex = Long.numberOfTrailingZeros(remaining);
@@ -259,13 +265,15 @@ public final class ClusterDaemonModel {
     }
 
     /**
-     * Returns whether all members that count have seen this gossip, and every unreachable member is down or exiting.
+     * Returns whether the gossip has converged: all up and leaving members have seen this version, and every
+     * unreachable member is down or exiting. If no member is up or leaving, the joining and weakly up members must have
+     * seen it instead.
      */
     boolean isConverged() {
         long settled = gossip.membersIn(Phase.UP, Phase.LEAVING);
         long needed = settled != 0 ? settled : gossip.membersIn(Phase.JOINING, Phase.WEAKLY_UP);
         long unreachable = gossip.unreachableFromAny(~gossip.membersIn(Phase.DOWN)) & ~BitMasks.of(self);
-        return (needed & ~gossip.seen() & ~exitingConfirmed) == 0
+        return (needed & ~gossip.seenByMask() & ~exitingConfirmed) == 0
                 && (unreachable & ~exitingConfirmed & ~gossip.membersIn(Phase.DOWN, Phase.EXITING)) == 0;
     }
 
@@ -275,7 +283,7 @@ public final class ClusterDaemonModel {
         for (long remaining = gossip.membersIn(Phase.JOINING, Phase.WEAKLY_UP);
                 remaining != 0;
                 remaining &= remaining - 1) {
-            next = next.withUp(Long.numberOfTrailingZeros(remaining), ++upNumber);
+            next = next.withMemberUp(Long.numberOfTrailingZeros(remaining), ++upNumber);
         }
         for (long remaining = gossip.membersIn(Phase.LEAVING); remaining != 0; remaining &= remaining - 1) {
             next = next.withPhase(Long.numberOfTrailingZeros(remaining), Phase.EXITING);

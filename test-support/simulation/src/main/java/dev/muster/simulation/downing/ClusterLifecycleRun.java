@@ -21,9 +21,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates a cluster from the start of its first node, including formation, downing, the store, and a supervisor that
- * restarts terminated nodes. There are one to nine nodes, some of which are contact points. Two clusters that share a
- * store must never act at the same time, and after the faults all nodes must be in one cluster.
+ * Simulates a cluster from the start of its first node, including formation, downing, an optional shared database, and
+ * a supervisor that restarts terminated nodes. There are one to nine nodes, some of which are contact points (seed
+ * nodes). Two clusters that share a database must never serve shards at the same time, and after the faults all nodes
+ * must be in one cluster.
  */
 public final class ClusterLifecycleRun {
     private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
@@ -37,14 +38,22 @@ public final class ClusterLifecycleRun {
     private static final Duration LEASE = Duration.ofSeconds(2);
     private static final Duration GUARD = Duration.ofMillis(200);
 
-    /** Selects whether the nodes share a store that keeps a cluster record. */
+    /** Selects whether the nodes share a database that records which cluster is the active one. */
     public enum StoreMode {
-        /** The nodes share a store, which can be slow or unreachable for some of them. */
+        /**
+         * The nodes share a database that records the active cluster. It can be slow or unreachable for some of them.
+         */
         SHARED,
-        /** There is no store, so two clusters may act until they discover each other. */
+        /**
+         * The nodes share no database that records the active cluster, so two separately formed clusters may both serve
+         * shards until they discover each other.
+         */
         NONE;
 
-        /** Returns the maximum lease duration to pass to the formation protocol, or null if there is no store. */
+        /**
+         * Returns the longest time for which a node's lease can remain valid, including the safety margin, or null if
+         * the nodes share no database. The cluster formation protocol takes this value as a parameter.
+         */
         public @Nullable Duration longestLease() {
             return this == SHARED ? LEASE.plus(GUARD) : null;
         }
@@ -81,7 +90,8 @@ public final class ClusterLifecycleRun {
                 CHAOS_NANOS);
         NodeTable nodeTable = new NodeTable(nodes, 1);
         int initialNodes = Math.max(1, nodes - lateNodes);
-        // Without a store, a single contact point would form a new cluster every time it starts.
+        // Without a shared database that records the existing cluster, a lone contact point (seed node) would form a
+        // new cluster on every restart, so use at least two.
         int contactPointCount = hasStore || initialNodes == 1
                 ? random.nextInt(1, initialNodes + 1)
                 : random.nextInt(2, initialNodes + 1);
@@ -90,8 +100,9 @@ public final class ClusterLifecycleRun {
         for (int count = lateNodes == 0 ? 0 : random.nextInt(MAX_FAILED_JOINERS + 1); count > 0; count--) {
             int address = nodes - 1 - random.nextInt(lateNodes);
             long startNanos = random.nextLong(CHAOS_NANOS);
-            world.network.scheduleAt(startNanos, () -> world.startIfFree(address));
-            // Crash the node before the faults end, because all nodes are started again at that point.
+            world.network.scheduleAt(startNanos, () -> world.startNodeIfAddressFree(address));
+            // Crash the joining node before the fault period ends, because every stopped node is started again at that
+            // point and must then stay up.
             long endNanos = Math.min(CHAOS_NANOS - 1, startNanos + random.nextLong(2 * SECOND));
             world.network.scheduleAt(endNanos, () -> world.findNodeAt(address).ifPresent(world::crash));
         }
@@ -118,9 +129,12 @@ public final class ClusterLifecycleRun {
         return new FaultPlan(faults);
     }
 
-    /** Runs one seed and returns the violation, if there was one. */
-    public static Optional<String> run(long seed, StoreMode storeMode) {
-        return run(
+    /**
+     * Runs the simulation for one random seed, and returns a description of the violated invariant, or empty if the run
+     * passed.
+     */
+    public static Optional<String> runAndFindViolation(long seed, StoreMode storeMode) {
+        return runAndFindViolation(
                 seed,
                 storeMode,
                 (startTime, settings, random) ->
@@ -129,18 +143,18 @@ public final class ClusterLifecycleRun {
     }
 
     /**
-     * Runs one seed with a custom formation protocol and with some downing rules disabled, and returns the violation,
-     * if there was one.
+     * Runs the simulation for one random seed with a custom formation protocol and with some downing rules disabled.
+     * Returns a description of the violated invariant, or empty if the run passed.
      */
-    public static Optional<String> run(
+    public static Optional<String> runAndFindViolation(
             long seed,
             StoreMode storeMode,
             FormationSimulation.ProtocolFactory protocolFactory,
             Set<DowningRule> disabledRules) {
         ClusterLifecycleRun run = new ClusterLifecycleRun(seed, storeMode, protocolFactory, disabledRules);
-        return run.world.catchViolation(() -> {
+        return run.world.runAndCatchViolation(() -> {
             run.world.runFaultPeriod();
-            run.world.startAll();
+            run.world.startNodesAtFreeAddresses();
             run.world.runUntilRecovered();
         });
     }

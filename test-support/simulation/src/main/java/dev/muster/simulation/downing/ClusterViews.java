@@ -28,7 +28,7 @@ public final class ClusterViews {
                     gossip.membersIn(phase),
                     nodeIndex -> voters.add(Voter.of(nodeTable.nodeId(nodeIndex), phase, gossip.upNumber(nodeIndex))));
         }
-        BitMasks.forEach(gossip.seen(), nodeIndex -> seen.add(nodeTable.nodeId(nodeIndex)));
+        BitMasks.forEach(gossip.seenByMask(), nodeIndex -> seen.add(nodeTable.nodeId(nodeIndex)));
         BitMasks.forEach(
                 gossip.members(),
                 accuser -> BitMasks.forEach(

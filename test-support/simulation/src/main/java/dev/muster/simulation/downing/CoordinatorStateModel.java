@@ -22,11 +22,11 @@ final class CoordinatorStateModel {
         Arrays.fill(homes, UNASSIGNED);
     }
 
-    int count() {
+    int shardCount() {
         return homes.length;
     }
 
-    int home(int shard) {
+    int assignedNodeIndex(int shard) {
         return homes[shard];
     }
 
@@ -34,7 +34,7 @@ final class CoordinatorStateModel {
      * Returns a number that increases with every assignment of the shard, so that messages about an earlier assignment
      * can be recognized as stale.
      */
-    long epoch(int shard) {
+    long assignmentEpoch(int shard) {
         return epochs[shard];
     }
 
@@ -44,7 +44,10 @@ final class CoordinatorStateModel {
         assignmentCount++;
     }
 
-    /** Records the shards that a node actually hosts from now on. */
+    /**
+     * Records which shards a node is actually running, given as a bit mask. This can differ from what the coordinator
+     * has assigned to it.
+     */
     void setHostedShards(int nodeIndex, long hostedShards) {
         for (int shard = 0; shard < hosts.length; shard++) {
             hosts[shard] = BitMasks.contains(hostedShards, shard)
@@ -54,17 +57,17 @@ final class CoordinatorStateModel {
     }
 
     /**
-     * If the shard's home is not among {@code members} but one of them hosts the shard, makes that member the home
-     * again. This undoes assignments by coordinators of another cluster, which these members would never have seen.
+     * If the shard is not assigned to any of {@code members} but one of them is running it, assigns the shard to that
+     * member. This undoes assignments by the coordinator of another cluster, which these members would never have seen.
      */
-    void recoverHomeFromHosts(int shard, long members) {
+    void reassignToHostingMemberIfOrphaned(int shard, long members) {
         long hostingMembers = hosts[shard] & members;
         if (hostingMembers != 0 && (homes[shard] == UNASSIGNED || !BitMasks.contains(members, homes[shard]))) {
             assign(shard, Long.numberOfTrailingZeros(hostingMembers));
         }
     }
 
-    /** Returns how many times a shard has been assigned. */
+    /** Returns the total number of shard assignments so far, over all shards. */
     int assignmentCount() {
         return assignmentCount;
     }

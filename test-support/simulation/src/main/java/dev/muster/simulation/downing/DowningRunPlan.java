@@ -97,14 +97,17 @@ record DowningRunPlan(
     }
 
     /**
-     * Returns the interval of a node's periodic tasks, which is shorter than the renewal interval of a sixth of a
-     * lease.
+     * Returns the interval of a node's periodic tasks. It is a fifteenth of the lease duration, so that it is shorter
+     * than the interval between lease renewals, which is a sixth.
      */
     long tickNanos() {
         return settings.lease().toNanos() / 15;
     }
 
-    /** Returns how many ticks a leader waits for convergence before it moves joining members to weakly up. */
+    /**
+     * Returns for how many periodic ticks the leader waits for gossip convergence before it moves joining members to
+     * Pekko's WeaklyUp status.
+     */
     int weaklyUpTicks() {
         return 15;
     }

@@ -57,7 +57,10 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
                         world.nodeTable, node.nodeIndex, plan.detectorTimeoutNanos(), node::localClockNanos));
     }
 
-    /** Creates a world that also simulates formation, so no node belongs to a cluster at first. */
+    /**
+     * Creates a simulation in which the nodes start outside any cluster and must form one with the production formation
+     * protocol.
+     */
     DowningWorld(long seed, DowningRunPlan plan, Set<DowningRule> disabledRules, FormationSetup formationSetup) {
         this(
                 seed,
@@ -88,7 +91,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         this.disabledRules = disabledRules;
         this.nodeTable = new NodeTable(plan.addressCount(), BitMasks.CAPACITY / plan.addressCount());
         this.network = new VirtualNetwork<>(seed);
-        this.random = network.random("world");
+        this.random = network.newRandomStream("world");
         this.nodes = new @Nullable SimulatedDowningNode[plan.addressCount()];
         this.startCounts = new int[plan.addressCount()];
         this.recordStore = new SimulatedRecordStore(this);
@@ -110,12 +113,12 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         }
         for (int address = plan.addressCount() - plan.lateStarters(); address < plan.addressCount(); address++) {
             int lateAddress = address;
-            network.scheduleAt(random.nextLong(plan.chaosNanos()), () -> startIfFree(lateAddress));
+            network.scheduleAt(random.nextLong(plan.chaosNanos()), () -> startNodeIfAddressFree(lateAddress));
         }
         for (long leaveNanos : plan.leaveTimesNanos()) {
             network.scheduleAt(leaveNanos, this::makeRandomNodeLeave);
         }
-        SplittableRandom losses = network.random("connections");
+        SplittableRandom losses = network.newRandomStream("connections");
         losses.longs(LOST_CONNECTIONS, 0, plan.chaosNanos())
                 .forEach(lossNanos -> network.scheduleAt(lossNanos, () -> closeRandomConnection(losses)));
     }
@@ -138,16 +141,16 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         return node;
     }
 
-    void startIfFree(int address) {
+    void startNodeIfAddressFree(int address) {
         if (nodes[address] == null && startCounts[address] * nodeTable.addressCount < nodeTable.nodeCount) {
             start(address);
         }
     }
 
     /** Starts a node at every address that has none. */
-    void startAll() {
+    void startNodesAtFreeAddresses() {
         for (int address = 0; address < nodeTable.addressCount; address++) {
-            startIfFree(address);
+            startNodeIfAddressFree(address);
         }
     }
 
@@ -155,28 +158,32 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     void terminateAndRestart(SimulatedDowningNode node) {
         crash(node);
         network.scheduleAt(
-                network.nowNanos() + RESTART_DELAY_NANOS, () -> startIfFree(nodeTable.addressOf(node.nodeIndex)));
+                network.nowNanos() + RESTART_DELAY_NANOS,
+                () -> startNodeIfAddressFree(nodeTable.addressOf(node.nodeIndex)));
     }
 
     /** Terminates a node without restarting it. */
     void crash(SimulatedDowningNode node) {
-        onProcessTerminated(nodeTable.addressOf(node.nodeIndex));
+        unregisterNodeAndCloseConnections(nodeTable.addressOf(node.nodeIndex));
         network.crash(node.name);
     }
 
-    private void onProcessTerminated(int address) {
+    private void unregisterNodeAndCloseConnections(int address) {
         SimulatedDowningNode node = nodes[address];
         if (node != null) {
             node.terminate();
             nodes[address] = null;
             if (!plan.crashTakesHostDown()) {
-                runningNodes().forEach(other -> closeConnection(other, node));
+                runningNodes().forEach(other -> notifyConnectionClosed(other, node));
             }
         }
     }
 
-    /** Notifies the observer that its connection to the peer was closed, unless the link is cut. */
-    private void closeConnection(SimulatedDowningNode observer, SimulatedDowningNode peer) {
+    /**
+     * Notifies the {@code observer} node that its connection to {@code peer} was closed, unless the network between
+     * them is cut.
+     */
+    private void notifyConnectionClosed(SimulatedDowningNode observer, SimulatedDowningNode peer) {
         if (!network.isCut(peer.name, observer.name)) {
             network.scheduleTimer(observer.name, MILLISECOND, () -> observer.onConnectionClosed(peer.nodeIndex));
         }
@@ -187,7 +194,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         List<SimulatedDowningNode> running = runningNodes();
         if (!running.isEmpty()) {
             SimulatedDowningNode observer = running.get(losses.nextInt(running.size()));
-            closeConnection(observer, running.get(losses.nextInt(running.size())));
+            notifyConnectionClosed(observer, running.get(losses.nextInt(running.size())));
         }
     }
 
@@ -207,8 +214,8 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     }
 
     /**
-     * Stands in for the formation protocol: if no cluster is left, the running node with the lowest address forms the
-     * next one.
+     * Returns whether this node should form a new cluster, which is the case if no running node is a member and this
+     * node has the lowest address. Runs that omit the real formation protocol use this rule instead.
      */
     boolean shouldFormCluster(SimulatedDowningNode node) {
         List<SimulatedDowningNode> running = runningNodes();
@@ -216,10 +223,10 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     }
 
     /**
-     * Returns whether a majority of the node's members also see it as a member. Otherwise, the others would never read
-     * what it writes as a coordinator.
+     * Returns whether a majority of the members in this node's view are running and list this node as a member. Only
+     * then may it act as the shard coordinator, because the others would otherwise never read its shard assignments.
      */
-    boolean isRecognizedByMajority(SimulatedDowningNode node) {
+    boolean isMemberInMajorityOfViews(SimulatedDowningNode node) {
         long members = node.daemon.gossip().members();
         long recognizingMembers = runningNodes().stream()
                 .filter(other -> BitMasks.contains(members, other.nodeIndex))
@@ -239,14 +246,14 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
 
     @Override
     public void restart(String name) {
-        onProcessTerminated(addressOf(name));
-        startIfFree(addressOf(name));
+        unregisterNodeAndCloseConnections(addressOf(name));
+        startNodeIfAddressFree(addressOf(name));
     }
 
     @Override
-    public void onFaultStarted(Fault fault) {
+    public void updateNodeStateAfterFaultStart(Fault fault) {
         if (fault.effect() instanceof Effect.Crash crash) {
-            onProcessTerminated(addressOf(crash.name()));
+            unregisterNodeAndCloseConnections(addressOf(crash.name()));
         }
     }
 
@@ -302,7 +309,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         long served = 0;
         for (SimulatedDowningNode node : running) {
             all |= BitMasks.of(node.nodeIndex);
-            served |= node.hasLease() ? node.hostedShards() : 0;
+            served |= node.hasLease() ? node.hostedShardsMask() : 0;
         }
         long expectedMembers = all;
         return !running.isEmpty()
@@ -310,14 +317,14 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
                         .allMatch(node -> node.hasLease()
                                 && node.daemon.gossip().members() == expectedMembers
                                 && node.daemon.gossip().membersIn(Phase.UP) == expectedMembers)
-                && Long.bitCount(served) == shards.count();
+                && Long.bitCount(served) == shards.shardCount();
     }
 
     /**
      * Runs the simulation and returns its violation or unexpected exception with the virtual time, or empty if it
      * passed.
      */
-    Optional<String> catchViolation(Runnable simulation) {
+    Optional<String> runAndCatchViolation(Runnable simulation) {
         try {
             simulation.run();
             return Optional.empty();
@@ -331,23 +338,27 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     // ---- invariants
 
     /**
-     * Simulates the node's entities trying to handle a message, which they may do only while the node holds a lease.
+     * Simulates the node's entities trying to handle a message. Counts the attempt as rejected if the node has no
+     * lease, and otherwise checks that no other node serves the same shards.
      */
-    void onEntityActivity(SimulatedDowningNode node) {
-        if (node.hostedShards() != 0 && !node.hasLease()) {
+    void simulateEntityMessageAndCheckOwnership(SimulatedDowningNode node) {
+        if (node.hostedShardsMask() != 0 && !node.hasLease()) {
             coverage.increment("refused-to-act");
         }
-        checkSingleOwner(node);
+        checkSingleShardOwner(node);
     }
 
-    /** Checks that no other node with a lease hosts one of this node's shards or belongs to a separate cluster. */
-    void checkSingleOwner(SimulatedDowningNode node) {
-        long hosted = node.hostedShards();
+    /**
+     * Checks for split brain: while this node hosts shards and holds a lease, no other lease holder may host one of
+     * those shards or belong to a separate cluster.
+     */
+    void checkSingleShardOwner(SimulatedDowningNode node) {
+        long hosted = node.hostedShardsMask();
         if (hosted == 0 || !node.hasLease() || (formationSetup != null && !formationSetup.hasStore())) {
             return;
         }
         for (SimulatedDowningNode other : nodes) {
-            if (other != null && other != node && (other.hostedShards() & hosted) != 0 && other.hasLease()) {
+            if (other != null && other != node && (other.hostedShardsMask() & hosted) != 0 && other.hasLease()) {
                 throw new DowningViolationException("nodes " + node.nodeIndex + " and " + other.nodeIndex
                         + " both act for the same shard" + runningNodes());
             }
@@ -369,10 +380,10 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     }
 
     /**
-     * Counts the decision and checks that its victims are sorted, so that all nodes with the same view down them in the
-     * same order.
+     * Counts a downing decision by its cause, and checks that the nodes to be downed are listed in sorted order, so
+     * that all nodes with the same view down them in the same order.
      */
-    void checkDecision(SimulatedDowningNode decider, Decision decision) {
+    void countDecisionAndCheckVictimOrder(SimulatedDowningNode decider, Decision decision) {
         coverage.increment(
                 switch (decision.ground()) {
                     case CRASH -> "crash-known";

@@ -31,17 +31,23 @@ public record ExplorationScenario(
         Set<DowningRule> disabledRules) {
     public static final long ROUND_NANOS = 100_000_000;
 
-    /** Selects the network topologies that an exploration tries. */
+    /** Selects which combinations of open and cut network links the model checker tries. */
     public enum LinkMode {
         /** Every topology in which each link is either open or cut in both directions. */
         BOTH_WAYS,
-        /** The topologies of {@link #BOTH_WAYS}, plus every topology with exactly one direction of one link cut. */
+        /**
+         * Every combination of links that are open or cut in both directions, plus every network in which only one
+         * direction of a single link is cut.
+         */
         ONE_WAY,
-        /** Every partition into two sides. */
+        /** Every way to split the nodes into two groups that cannot reach each other. */
         HALVES
     }
 
-    /** Creates a scenario without joiners, in which a silent member is marked unreachable immediately. */
+    /**
+     * Creates a model-checking scenario in which no further nodes join, and a member that stops responding is marked
+     * unreachable immediately.
+     */
     public static ExplorationScenario of(int nodes, int maxDisturbances, LinkMode linkMode, Disturbance.Kind... kinds) {
         Set<Disturbance.Kind> all = EnumSet.noneOf(Disturbance.Kind.class);
         all.addAll(Set.of(kinds));
@@ -64,7 +70,10 @@ public record ExplorationScenario(
                 nodes, count, maxDisturbances, kinds, linkMode, detectionRounds, stableRounds, disabledRules);
     }
 
-    /** Returns a copy in which failure detection and the stable period each take the given number of rounds. */
+    /**
+     * Returns a copy in which it takes the given number of simulation rounds to detect a failed node, and as many again
+     * without reachability changes before nodes are downed.
+     */
     public ExplorationScenario withDetectionDelay(int rounds) {
         return new ExplorationScenario(nodes, joiners, maxDisturbances, kinds, linkMode, rounds, rounds, disabledRules);
     }
@@ -83,11 +92,11 @@ public record ExplorationScenario(
      */
     public record Disturbance(Kind kind, int target) {
         public enum Kind {
-            /** Replaces the set of open links. */
+            /** Changes which network links are open and which are cut, which creates or heals a partition. */
             LINKS,
             /**
-             * Holds back the messages on a link. A second such disturbance on the same link delivers them, each one
-             * twice.
+             * Starts buffering the messages on one link instead of delivering them. If the link is already being
+             * delayed, ends the delay and delivers each buffered message twice.
              */
             DELAY,
             /** Pauses or resumes a process. */

@@ -48,12 +48,12 @@ final class FormationDriver implements FormationOutput.Handler {
                 .create(
                         new NodeStartTime(world.nodeTable.nodeId(node.nodeIndex), node.localClockNanos(), epochSeconds),
                         formationSetup.settings(),
-                        world.network.random("entry " + node.nodeIndex));
+                        world.network.newRandomStream("entry " + node.nodeIndex));
     }
 
     /**
-     * Feeds the protocol the inputs that its actor receives in production: contact points, peers, members and the lease
-     * status.
+     * Runs periodically. It passes the current contact points, peers, members and lease status to the cluster formation
+     * protocol, broadcasts this node's state, and retries any pending join.
      */
     void tick() {
         execute(protocol.onContactsDiscovered(node.localClockNanos(), formationSetup.contacts()));
@@ -141,12 +141,12 @@ final class FormationDriver implements FormationOutput.Handler {
 
     @Override
     public void dissolve(FormationOutput.Dissolve output) {
-        node.onExpelled();
+        node.shutDownAfterExpulsion();
     }
 
     @Override
     public void reportStatus(FormationOutput.ReportStatus output) {
-        // The status is only for operators, so the simulation ignores it.
+        // The formation status is a diagnostic for operators, so the simulation ignores it.
     }
 
     @Override
@@ -168,7 +168,10 @@ final class FormationDriver implements FormationOutput.Handler {
         execute(protocol.onRecordFailure(node.localClockNanos(), "no reply from the store"));
     }
 
-    /** Returns the id of this node's cluster, even if it is not yet confirmed, or 0 if the node has none. */
+    /**
+     * Returns the id of the cluster that this node has formed or joined, even if formation is not yet complete, or 0 if
+     * there is none.
+     */
     long clusterId() {
         return protocol.advertisedState().clusterId();
     }

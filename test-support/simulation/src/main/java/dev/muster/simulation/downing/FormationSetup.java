@@ -12,9 +12,9 @@ import java.util.TreeSet;
  *
  * @param settings the formation settings of every node
  * @param protocolFactory creates each node's formation protocol
- * @param contacts the contact points, at which the first nodes run
- * @param hasStore whether a store keeps a cluster record; without one, two clusters may act until they discover each
- *     other
+ * @param contacts the contact points (seed nodes), at which the first nodes run
+ * @param hasStore whether a shared database records the active cluster; without one, two clusters may both serve shards
+ *     until they discover each other
  */
 record FormationSetup(
         FormationSettings settings,

@@ -99,7 +99,7 @@ public final class GossipModel {
         return upNumbers[nodeIndex];
     }
 
-    public long seen() {
+    public long seenByMask() {
         return seen;
     }
 
@@ -108,7 +108,7 @@ public final class GossipModel {
         return unreachable[observer] | terminated[observer];
     }
 
-    boolean isTerminated(int observer, int subject) {
+    boolean isMarkedTerminatedBy(int observer, int subject) {
         return BitMasks.contains(terminated[observer], subject);
     }
 
@@ -133,8 +133,11 @@ public final class GossipModel {
         return next;
     }
 
-    /** Returns a copy in which the node is up. A lower up number means an older member. */
-    GossipModel withUp(int nodeIndex, int upNumber) {
+    /**
+     * Returns a copy in which the node has the status Up and the given up number. Up numbers give the order in which
+     * members became Up, so a lower one means an older member.
+     */
+    GossipModel withMemberUp(int nodeIndex, int upNumber) {
         GossipModel next = withPhase(nodeIndex, Phase.UP);
         next.upNumbers[nodeIndex] = upNumber;
         return next;
@@ -157,7 +160,7 @@ public final class GossipModel {
         next.seen &= others;
         next.tombstones |= ~others;
         next.vectorClock[nodeIndex] = 0;
-        next.retainNodes(others);
+        next.retainReachabilityAndUpNumbersOf(others);
         return next;
     }
 
@@ -165,7 +168,7 @@ public final class GossipModel {
      * Discards the reachability records and up numbers of all nodes outside {@code allowed}, both as observers and as
      * subjects.
      */
-    private void retainNodes(long allowed) {
+    private void retainReachabilityAndUpNumbersOf(long allowed) {
         for (int nodeIndex = 0; nodeIndex < observerVersions.length; nodeIndex++) {
             boolean isAllowed = BitMasks.contains(allowed, nodeIndex);
             unreachable[nodeIndex] &= isAllowed ? allowed : 0;
@@ -184,7 +187,10 @@ public final class GossipModel {
         return next;
     }
 
-    /** Returns a copy with the author's vector clock entry incremented and the seen set replaced. */
+    /**
+     * Returns a copy in which the vector clock entry of {@code author} is incremented, and only the nodes in
+     * {@code seenBy} count as having seen the new version.
+     */
     GossipModel withNewVersion(int author, long seenBy) {
         GossipModel next = new GossipModel(this);
         next.vectorClock[author]++;
@@ -204,7 +210,7 @@ public final class GossipModel {
     // ---- versions
 
     /** Compares the vector clock of this gossip with that of {@code other}. */
-    VersionOrder compare(GossipModel other) {
+    VersionOrder compareVectorClocks(GossipModel other) {
         boolean hasMore = false;
         boolean hasLess = false;
         for (int nodeIndex = 0; nodeIndex < vectorClock.length; nodeIndex++) {
@@ -234,11 +240,11 @@ public final class GossipModel {
                 merged.observerVersions[nodeIndex] = other.observerVersions[nodeIndex];
             }
             boolean isGone = BitMasks.contains(merged.tombstones, nodeIndex)
-                    || isPruned(other, nodeIndex)
-                    || other.isPruned(this, nodeIndex);
+                    || isRemovedInOtherGossip(other, nodeIndex)
+                    || other.isRemovedInOtherGossip(this, nodeIndex);
             merged.vectorClock[nodeIndex] = isGone ? 0 : Math.max(vectorClock[nodeIndex], other.vectorClock[nodeIndex]);
         }
-        merged.retainNodes(members);
+        merged.retainReachabilityAndUpNumbersOf(members);
         return merged;
     }
 
@@ -246,13 +252,13 @@ public final class GossipModel {
      * Returns whether the other gossip has removed the node, which is the case if the node is down or exiting here and
      * is not a member there.
      */
-    private boolean isPruned(GossipModel otherGossip, int nodeIndex) {
+    private boolean isRemovedInOtherGossip(GossipModel otherGossip, int nodeIndex) {
         return BitMasks.contains(byPhase[DOWN] | byPhase[EXITING], nodeIndex) && !otherGossip.isMember(nodeIndex);
     }
 
     /**
-     * Gives each member the later of its two phases. A member that appears in only one version is kept, unless it is
-     * down or exiting.
+     * Merges the member lists of two gossips, giving each member the status that is later in its lifecycle. A member
+     * that appears in only one of them is kept, unless it is down, exiting or already removed.
      */
     private void mergeMembers(GossipModel first, GossipModel other) {
         long both = first.members() & other.members();
@@ -273,8 +279,11 @@ public final class GossipModel {
         }
     }
 
-    /** Returns whether both have the same members, reachability and seen set, regardless of their vector clocks. */
-    public boolean hasSameView(GossipModel other) {
+    /**
+     * Returns whether both gossips have the same members, statuses and reachability and have been seen by the same
+     * nodes, regardless of their vector clocks.
+     */
+    public boolean equalsIgnoringVersions(GossipModel other) {
         return Arrays.equals(byPhase, other.byPhase)
                 && Arrays.equals(upNumbers, other.upNumbers)
                 && Arrays.equals(unreachable, other.unreachable)
@@ -283,10 +292,10 @@ public final class GossipModel {
     }
 
     /**
-     * Adds the gossips to the digest together. For versions and up numbers, only the relative order is added, so that
-     * equivalent states have the same digest.
+     * Adds the gossips to the hash with which the model checker recognizes visited states. Version counters and member
+     * ages are hashed only by their relative order, so that equivalent states have the same hash.
      */
-    public static void addToDigest(List<GossipModel> gossips, StateDigest digest) {
+    public static void addToStateHash(List<GossipModel> gossips, StateDigest digest) {
         for (GossipModel gossip : gossips) {
             for (long phaseMembers : gossip.byPhase) {
                 digest.add(phaseMembers);
@@ -297,8 +306,8 @@ public final class GossipModel {
                 int index = nodeIndex;
                 digest.add(gossip.unreachable[nodeIndex]);
                 digest.add(gossip.terminated[nodeIndex]);
-                digest.add(computeRank(gossips, gossip, each -> each.vectorClock[index]));
-                digest.add(computeRank(gossips, gossip, each -> each.observerVersions[index]));
+                digest.add(maskOfGossipsWithLowerVersion(gossips, gossip, each -> each.vectorClock[index]));
+                digest.add(maskOfGossipsWithLowerVersion(gossips, gossip, each -> each.observerVersions[index]));
                 for (int other = 0; other < nodeIndex; other++) {
                     digest.add(Integer.compare(gossip.upNumbers[nodeIndex], gossip.upNumbers[other]));
                 }
@@ -306,7 +315,7 @@ public final class GossipModel {
         }
     }
 
-    private static long computeRank(
+    private static long maskOfGossipsWithLowerVersion(
             List<GossipModel> gossips, GossipModel gossip, ToIntFunction<GossipModel> versionOf) {
         int own = versionOf.applyAsInt(gossip);
         long lower = 0;

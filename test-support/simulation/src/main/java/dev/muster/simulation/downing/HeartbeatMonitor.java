@@ -39,7 +39,10 @@ public final class HeartbeatMonitor {
         this.clockNanos = clockNanos;
     }
 
-    /** Updates the detectors' view with the current SWIM state of the node at the changed member's address. */
+    /**
+     * Copies a SWIM membership change into the shared view that the failure detectors read. It uses the state of
+     * whichever node SWIM now has at that address.
+     */
     public void onMemberChanged(Swim swim, SwimOutput.MemberChanged output) {
         view.updateMember(
                 output.after().node().contactPoint(),
@@ -55,8 +58,8 @@ public final class HeartbeatMonitor {
     }
 
     /**
-     * Records a heartbeat reply from {@code member}, or that its first reply is overdue. The first call starts
-     * monitoring the member.
+     * Records a heartbeat from {@code member} in its failure detector, which the first call creates. Like Pekko, the
+     * caller also records one if the first reply is overdue, so that a member that never replies is still monitored.
      */
     public void recordHeartbeat(NodeId member) {
         detectors.computeIfAbsent(member, this::createDetector).heartbeat();
@@ -74,7 +77,10 @@ public final class HeartbeatMonitor {
         return detectors.containsKey(member);
     }
 
-    /** Returns the verdict that Pekko would get. A member that is not monitored counts as available. */
+    /**
+     * Returns whether the failure detector considers the member reachable. A member that is not monitored counts as
+     * reachable.
+     */
     public boolean isAvailable(NodeId member) {
         SwimFailureDetector detector = detectors.get(member);
         return detector == null || detector.isAvailable();

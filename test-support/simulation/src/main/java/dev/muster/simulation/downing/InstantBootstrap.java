@@ -12,7 +12,7 @@ final class InstantBootstrap {
         ClusterDaemonModel first = nodes.get(0).daemon;
         first.formCluster();
         for (SimulatedDowningNode node : nodes) {
-            if (node.daemon != first && first.handleJoinRequest(node.nodeIndex)) {
+            if (node.daemon != first && first.tryAdmitJoiner(node.nodeIndex)) {
                 node.daemon.onWelcome(first.gossip());
             }
         }
@@ -21,7 +21,7 @@ final class InstantBootstrap {
             for (SimulatedDowningNode from : nodes) {
                 for (SimulatedDowningNode to : nodes) {
                     if (from != to) {
-                        to.daemon.receiveGossip(from.nodeIndex, from.daemon.gossip());
+                        to.daemon.mergeGossipAndCheckReplyNeeded(from.nodeIndex, from.daemon.gossip());
                     }
                 }
             }

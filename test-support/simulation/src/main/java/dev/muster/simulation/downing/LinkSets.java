@@ -14,16 +14,19 @@ public final class LinkSets {
 
     private LinkSets() {}
 
-    /** Returns the topologies that an exploration can switch to. They always include the fully connected one. */
+    /**
+     * Returns the network topologies that the model checker tries, each as a bit mask of open links. They always
+     * include the fully connected one.
+     */
     public static Collection<Integer> of(int nodeCount, ExplorationScenario.LinkMode linkMode) {
         return CACHE.computeIfAbsent(linkMode + " " + nodeCount, key -> switch (linkMode) {
-            case BOTH_WAYS -> symmetricSets(nodeCount);
-            case ONE_WAY -> symmetricAndOneWaySets(nodeCount);
+            case BOTH_WAYS -> allSymmetricTopologies(nodeCount);
+            case ONE_WAY -> symmetricAndSingleOneWayCutTopologies(nodeCount);
             case HALVES -> twoSidedPartitions(nodeCount);
         });
     }
 
-    private static Collection<Integer> symmetricSets(int nodeCount) {
+    private static Collection<Integer> allSymmetricTopologies(int nodeCount) {
         Collection<Integer> sets = new TreeSet<>();
         int pairs = nodeCount * (nodeCount - 1) / 2;
         for (int choice = 0; choice < 1 << pairs; choice++) {
@@ -36,17 +39,17 @@ public final class LinkSets {
                     }
                 }
             }
-            sets.add(open | loopbackLinks(nodeCount));
+            sets.add(open | loopbackLinksMask(nodeCount));
         }
         return sets;
     }
 
-    private static Collection<Integer> symmetricAndOneWaySets(int nodeCount) {
-        Collection<Integer> sets = symmetricSets(nodeCount);
+    private static Collection<Integer> symmetricAndSingleOneWayCutTopologies(int nodeCount) {
+        Collection<Integer> sets = allSymmetricTopologies(nodeCount);
         for (int from = 0; from < nodeCount; from++) {
             for (int to = 0; to < nodeCount; to++) {
                 if (from != to) {
-                    sets.add(allLinks(nodeCount) & ~(1 << (from * nodeCount + to)));
+                    sets.add(allLinksMask(nodeCount) & ~(1 << (from * nodeCount + to)));
                 }
             }
         }
@@ -69,7 +72,7 @@ public final class LinkSets {
         return sets;
     }
 
-    private static int loopbackLinks(int nodeCount) {
+    private static int loopbackLinksMask(int nodeCount) {
         int self = 0;
         for (int node = 0; node < nodeCount; node++) {
             self |= 1 << (node * nodeCount + node);
@@ -77,7 +80,7 @@ public final class LinkSets {
         return self;
     }
 
-    private static int allLinks(int nodeCount) {
+    private static int allLinksMask(int nodeCount) {
         return (1 << (nodeCount * nodeCount)) - 1;
     }
 }

@@ -28,7 +28,7 @@ public final class NodeTable {
         }
     }
 
-    /** Returns the host name of an address. The names sort in the same order as the address numbers. */
+    /** Returns the host name for an address number. The names sort in the same order as the numbers. */
     static String hostName(int address) {
         return address < 10 ? "n" + address : "o" + address;
     }

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * One downing simulation with random faults. Two nodes must never act for the same shard. After the faults end, all
- * nodes must agree on the membership and serve every shard within a time limit.
+ * One downing simulation with random faults. Two nodes must never serve the same shard at the same time. After the
+ * faults end, all nodes must agree on the membership and serve every shard within a time limit.
  */
 final class RandomDowningRun {
     /**
@@ -59,7 +59,7 @@ final class RandomDowningRun {
 
     private Result execute() {
         long[] recoveryNanos = {0};
-        Optional<String> violation = world.catchViolation(() -> {
+        Optional<String> violation = world.runAndCatchViolation(() -> {
             world.runFaultPeriod();
             recoveryNanos[0] = world.runUntilRecovered();
         });
@@ -68,7 +68,7 @@ final class RandomDowningRun {
                 plan.addressCount(),
                 seconds,
                 plan.faults(),
-                world.network.handledCount(),
+                world.network.handledMessageAndTimerCount(),
                 recoveryNanos[0],
                 world.coverage,
                 violation);

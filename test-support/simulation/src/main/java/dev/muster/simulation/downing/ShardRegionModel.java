@@ -22,16 +22,16 @@ final class ShardRegionModel {
         this.shards = shards;
         this.self = self;
         this.sender = sender;
-        this.seenEpochs = new long[shards.count()];
+        this.seenEpochs = new long[shards.shardCount()];
         Arrays.fill(seenEpochs, -1);
     }
 
     /** Returns the bit mask of the shards that this node hosts. */
-    long hostedShards() {
+    long hostedShardsMask() {
         return hostedShards;
     }
 
-    // ---- as a host
+    // ---- methods for this node's role as a host of shards
 
     void onHostShard(PekkoMessage.HostShard command) {
         if (command.epoch() > seenEpochs[command.shard()]) {
@@ -51,11 +51,11 @@ final class ShardRegionModel {
     }
 
     /** Releases all shards because the process has terminated. */
-    void onTerminated() {
+    void releaseAllShards() {
         shards.setHostedShards(self, 0);
     }
 
-    // ---- as the coordinator
+    // ---- methods for this node's role as the shard coordinator
 
     /** Returns whether this node is the oldest up or leaving member in the given gossip. */
     boolean isCoordinator(GossipModel gossip) {
@@ -70,26 +70,28 @@ final class ShardRegionModel {
 
     /**
      * Assigns shards that have no host, and starts the hand-off of shards on leaving members. The shards of removed
-     * members are reassigned only if {@code haveUnfencedLeasesExpired} is true.
+     * members are reassigned only if {@code haveUnfencedLeasesExpired} is true, which means that no removed member can
+     * still hold a lease and serve them.
      */
     void allocateShards(GossipModel gossip, boolean haveUnfencedLeasesExpired) {
-        for (int shard = 0; shard < shards.count(); shard++) {
-            shards.recoverHomeFromHosts(shard, gossip.members());
-            int home = shards.home(shard);
+        for (int shard = 0; shard < shards.shardCount(); shard++) {
+            shards.reassignToHostingMemberIfOrphaned(shard, gossip.members());
+            int home = shards.assignedNodeIndex(shard);
             boolean needsHost =
                     home == CoordinatorStateModel.UNASSIGNED || (!gossip.isMember(home) && haveUnfencedLeasesExpired);
             if (needsHost) {
                 assignShard(gossip, shard);
             } else if (BitMasks.contains(gossip.membersIn(Phase.LEAVING, Phase.EXITING), home)) {
-                sender.accept(new PekkoMessage.HandOffShard(shard, shards.epoch(shard)), home);
+                sender.accept(new PekkoMessage.HandOffShard(shard, shards.assignmentEpoch(shard)), home);
             } else if (gossip.isMember(home)) {
-                sender.accept(new PekkoMessage.HostShard(shard, shards.epoch(shard)), home);
+                sender.accept(new PekkoMessage.HostShard(shard, shards.assignmentEpoch(shard)), home);
             }
         }
     }
 
     void onShardStopped(int from, PekkoMessage.ShardStopped message, GossipModel gossip) {
-        boolean isCurrent = shards.home(message.shard()) == from && shards.epoch(message.shard()) == message.epoch();
+        boolean isCurrent = shards.assignedNodeIndex(message.shard()) == from
+                && shards.assignmentEpoch(message.shard()) == message.epoch();
         if (isCurrent && isCoordinator(gossip)) {
             assignShard(gossip, message.shard());
         }
@@ -105,7 +107,7 @@ final class ShardRegionModel {
         if (hosts != 0) {
             int home = Long.numberOfTrailingZeros(hosts);
             shards.assign(shard, home);
-            sender.accept(new PekkoMessage.HostShard(shard, shards.epoch(shard)), home);
+            sender.accept(new PekkoMessage.HostShard(shard, shards.assignmentEpoch(shard)), home);
         }
     }
 }

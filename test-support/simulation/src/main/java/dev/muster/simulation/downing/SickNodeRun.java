@@ -77,7 +77,7 @@ final class SickNodeRun {
     }
 
     private DowningSimulation.SickNodeResult execute(long seed) {
-        Optional<String> violation = world.catchViolation(() -> {
+        Optional<String> violation = world.runAndCatchViolation(() -> {
             world.runFaultPeriod();
             if (leavesAfterward) {
                 world.findNodeAt(sickAddress).ifPresent(SimulatedDowningNode::leave);

@@ -6,17 +6,18 @@ import dev.muster.membership.lease.DowningOutput;
 public interface SimulatedDowningHandler extends DowningOutput.Handler {
     @Override
     default void onLeaseExpiryChanged(DowningOutput.LeaseExpiryChanged output) {
-        // The simulation queries the lease directly when it needs it.
+        // Nothing to do: the simulation asks the state machine whether the lease is valid, instead of tracking its
+        // expiry time.
     }
 
     @Override
     default void onLeaseAcquired(DowningOutput.LeaseAcquired output) {
-        // This output is only for operators.
+        // Nothing to do: acquiring a lease is reported only as a diagnostic for operators.
     }
 
     @Override
     default void onLeaseLost(DowningOutput.LeaseLost output) {
-        // This output is only for operators.
+        // Nothing to do: losing a lease is reported only as a diagnostic for operators.
     }
 
     @Override

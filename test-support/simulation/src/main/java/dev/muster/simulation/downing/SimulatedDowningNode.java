@@ -44,7 +44,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         this.world = world;
         this.nodeIndex = nodeIndex;
         this.name = NodeTable.hostName(world.nodeTable.addressOf(nodeIndex));
-        this.random = world.network.random("run " + nodeIndex);
+        this.random = world.network.newRandomStream("run " + nodeIndex);
         this.clockRate = 1 + world.plan.maxClockDrift() * (2 * random.nextDouble() - 1);
         this.daemon = new ClusterDaemonModel(world.nodeTable, nodeIndex, world.plan.weaklyUpTicks());
         this.downing = new DowningStateMachine(
@@ -68,10 +68,13 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         world.network.schedulePeriodicTimer(name, world.plan.tickNanos(), now -> tick());
     }
 
-    /** Marks the process as terminated, so that it executes no more outputs and hosts no shards. */
+    /**
+     * Marks this node as terminated, so that it executes no more commands from its downing state machine and hosts no
+     * shards.
+     */
     void terminate() {
         isTerminated = true;
-        region.onTerminated();
+        region.releaseAllShards();
     }
 
     boolean isTerminated() {
@@ -82,8 +85,8 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         return !isTerminated && downing.hasLease(localClockNanos());
     }
 
-    long hostedShards() {
-        return isTerminated ? 0 : region.hostedShards();
+    long hostedShardsMask() {
+        return isTerminated ? 0 : region.hostedShardsMask();
     }
 
     // ---- inputs
@@ -91,7 +94,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     private void tick() {
         if (daemon.isMember()) {
             execute(downing.tick(localClockNanos()));
-            runMemberTasks();
+            runPeriodicMembershipAndShardingTasks();
         } else if (formationDriver == null) {
             if (world.shouldFormCluster(this)) {
                 formCluster();
@@ -103,8 +106,8 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
             formationDriver.tick();
         }
         if (!isTerminated) {
-            sendToRandomAddress(new PekkoMessage.Alive(detector.directlyHeardNodes()));
-            world.onEntityActivity(this);
+            sendToRandomAddress(new PekkoMessage.Alive(detector.recentSendersMaskOrZeroIfUntracked()));
+            world.simulateEntityMessageAndCheckOwnership(this);
         }
     }
 
@@ -114,8 +117,9 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     }
 
     /**
-     * Records the cluster that this node belongs to. If there is a store, the first call also passes the cluster record
-     * to the downing state machine, which maintains it from then on.
+     * Records the id of the cluster that this node belongs to. If the nodes share a database, the first call also
+     * passes the cluster's database record to the downing state machine, which keeps that record up to date from then
+     * on.
      */
     void onClusterAssigned(long cluster, ClusterRecord lastRecord) {
         boolean isFirstAssignment = clusterId == 0;
@@ -131,23 +135,23 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
 
     void formCluster() {
         daemon.formCluster();
-        reportGossipChange();
+        notifyDowningIfGossipChanged();
     }
 
     void sendJoinRequest(int member) {
         sendPekkoMessage(member, new PekkoMessage.Join());
     }
 
-    private void runMemberTasks() {
+    private void runPeriodicMembershipAndShardingTasks() {
         fencedNodes &= daemon.gossip().members();
         daemon.updateReachability(detector.findUnreachable(daemon.gossip().members()) | fencedNodes);
-        reportGossipChange();
-        reportDetectorChange();
+        notifyDowningIfGossipChanged();
+        notifyDowningIfDetectorChanged();
         daemon.runLeaderActions();
-        reportGossipChange();
+        notifyDowningIfGossipChanged();
         if (daemon.isExiting()) {
             exitIfHandOffDone();
-        } else if (region.isCoordinator(daemon.gossip()) && world.isRecognizedByMajority(this)) {
+        } else if (region.isCoordinator(daemon.gossip()) && world.isMemberInMajorityOfViews(this)) {
             region.allocateShards(daemon.gossip(), localClockNanos() - unfencedLeaseExpiryNanos >= 0);
         }
         if (daemon.isTerminated()) {
@@ -162,14 +166,15 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
 
     private void exitIfHandOffDone() {
         exitDeadlineNanos = exitDeadlineNanos == 0 ? localClockNanos() + world.plan.maxExitNanos() : exitDeadlineNanos;
-        if (!daemon.isTerminated() && (region.hostedShards() == 0 || localClockNanos() - exitDeadlineNanos >= 0)) {
+        if (!daemon.isTerminated() && (region.hostedShardsMask() == 0 || localClockNanos() - exitDeadlineNanos >= 0)) {
             BitMasks.forEach(
-                    daemon.completeExit(), leader -> sendPekkoMessage(leader, new PekkoMessage.ExitingConfirmed()));
+                    daemon.terminateAndGetLeadersToNotify(),
+                    leader -> sendPekkoMessage(leader, new PekkoMessage.ExitingConfirmed()));
         }
     }
 
     private void gossipToRandomPeer() {
-        long peers = daemon.gossipTargets();
+        long peers = daemon.gossipTargetsMask();
         if (peers != 0) {
             for (int skipped = random.nextInt(Long.bitCount(peers)); skipped > 0; skipped--) {
                 peers &= peers - 1;
@@ -182,7 +187,10 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         return new PekkoMessage.GossipUpdate(daemon.gossip());
     }
 
-    /** Reports a closed connection to {@code other}, if this node keeps a liveness connection to it. */
+    /**
+     * Notifies the downing state machine that the connection to node {@code other} was closed, if that is one of the
+     * connections it watches to detect crashes.
+     */
     void onConnectionClosed(int other) {
         if (downing.livenessConnectionTargets().contains(world.nodeTable.nodeId(other))) {
             execute(downing.onConnectionClosed(localClockNanos(), world.nodeTable.nodeId(other)));
@@ -190,15 +198,15 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     }
 
     void leave() {
-        daemon.leave(nodeIndex);
-        reportGossipChange();
+        daemon.markLeaving(nodeIndex);
+        notifyDowningIfGossipChanged();
     }
 
     /** Shuts this node down because the other nodes have removed it or its cluster is being dissolved. */
-    void onExpelled() {
+    void shutDownAfterExpulsion() {
         if (daemon.isMember()) {
-            daemon.down(nodeIndex);
-            reportGossipChange();
+            daemon.markDown(nodeIndex);
+            notifyDowningIfGossipChanged();
         } else {
             world.terminateAndRestart(this);
         }
@@ -207,7 +215,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     private void receive(SimulatedFrame frame) {
         if (frame instanceof SimulatedFrame.DowningPacket downingPacket) {
             DowningCodec.Packet packet = CODEC.decode(downingPacket.bytes().array());
-            detector.onHeardFrom(world.nodeTable.indexOf(packet.from()), 0);
+            detector.recordSenderIfTracked(world.nodeTable.indexOf(packet.from()), 0);
             execute(downing.receive(localClockNanos(), packet.from(), packet.message()));
         } else if (frame instanceof SimulatedFrame.PekkoEnvelope envelope) {
             if (envelope.to() == nodeIndex && envelope.sequence() > lastReceivedSequences[envelope.from()]) {
@@ -221,7 +229,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
             detector.receive(frame);
         }
         if (!isTerminated) {
-            world.checkSingleOwner(this);
+            world.checkSingleShardOwner(this);
         }
     }
 
@@ -235,25 +243,25 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         } else if (daemon.gossip().isRemoved(from)) {
             sendPekkoMessage(from, new PekkoMessage.Quarantined());
         } else {
-            detector.onHeardFrom(from, message instanceof PekkoMessage.Alive alive ? alive.heardNodes() : 0);
+            detector.recordSenderIfTracked(from, message instanceof PekkoMessage.Alive alive ? alive.heardNodes() : 0);
             handlePekkoMessage(from, message);
         }
     }
 
     private void handlePekkoMessage(int from, PekkoMessage message) {
         if (message instanceof PekkoMessage.GossipUpdate gossipUpdate) {
-            if (daemon.receiveGossip(from, gossipUpdate.gossip())) {
+            if (daemon.mergeGossipAndCheckReplyNeeded(from, gossipUpdate.gossip())) {
                 sendPekkoMessage(from, createGossipUpdate());
             }
-            reportGossipChange();
+            notifyDowningIfGossipChanged();
         } else if (message instanceof PekkoMessage.Join) {
-            if (daemon.handleJoinRequest(from)) {
+            if (daemon.tryAdmitJoiner(from)) {
                 sendPekkoMessage(from, new PekkoMessage.Welcome(daemon.gossip()));
             }
-            reportGossipChange();
+            notifyDowningIfGossipChanged();
         } else if (message instanceof PekkoMessage.Welcome welcome) {
             daemon.onWelcome(welcome.gossip());
-            reportGossipChange();
+            notifyDowningIfGossipChanged();
         } else if (message instanceof PekkoMessage.ExitingConfirmed) {
             daemon.onExitingConfirmed(from);
         } else if (message instanceof PekkoMessage.HostShard command) {
@@ -270,25 +278,26 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     }
 
     /** Passes a new cluster view to the downing state machine if the gossip has changed. */
-    private void reportGossipChange() {
+    private void notifyDowningIfGossipChanged() {
         GossipModel next = daemon.gossip();
-        if (!isTerminated && daemon.isMember() && !next.hasSameView(reportedGossip)) {
+        if (!isTerminated && daemon.isMember() && !next.equalsIgnoringVersions(reportedGossip)) {
             world.checkNotSelfRemoved(this, reportedGossip.members() & ~next.members());
             reportedGossip = next;
             execute(downing.onViewChanged(
                     localClockNanos(),
-                    ClusterViews.fromGossip(world.nodeTable, next, detector.statuses(), detector.isolation())));
+                    ClusterViews.fromGossip(
+                            world.nodeTable, next, detector.statuses(), detector.localIsolationStatus())));
         }
     }
 
     /** Passes a new cluster view to the downing state machine if the failure detector's statuses have changed. */
-    private void reportDetectorChange() {
-        if (detector.version() != reportedDetectorVersion) {
-            reportedDetectorVersion = detector.version();
+    private void notifyDowningIfDetectorChanged() {
+        if (detector.statusChangeToken() != reportedDetectorVersion) {
+            reportedDetectorVersion = detector.statusChangeToken();
             execute(downing.onViewChanged(
                     localClockNanos(),
                     ClusterViews.fromGossip(
-                            world.nodeTable, reportedGossip, detector.statuses(), detector.isolation())));
+                            world.nodeTable, reportedGossip, detector.statuses(), detector.localIsolationStatus())));
         }
     }
 
@@ -306,8 +315,8 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     }
 
     /**
-     * Sends a message to the node that currently runs at a random address. The message is bound to that process and
-     * never reaches its successor.
+     * Sends a message to the node that currently runs at a random address. If that node restarts before the message
+     * arrives, the new process does not receive it.
      */
     private void sendToRandomAddress(PekkoMessage message) {
         world.findNodeAt(random.nextInt(world.nodeTable.addressCount))
@@ -351,9 +360,9 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
 
     @Override
     public void onDown(DowningOutput.Down output) {
-        world.checkDecision(this, output.decision());
-        output.decision().victims().forEach(victim -> daemon.down(world.nodeTable.indexOf(victim)));
-        reportGossipChange();
+        world.countDecisionAndCheckVictimOrder(this, output.decision());
+        output.decision().victims().forEach(victim -> daemon.markDown(world.nodeTable.indexOf(victim)));
+        notifyDowningIfGossipChanged();
     }
 
     @Override
@@ -378,7 +387,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     @Override
     public String toString() {
         return "\n    " + nodeIndex + (isTerminated ? " terminated" : hasLease() ? " leased" : "") + " hosts "
-                + Long.toBinaryString(hostedShards()) + ": " + daemon.gossip()
+                + Long.toBinaryString(hostedShardsMask()) + ": " + daemon.gossip()
                 + (BitMasks.contains(daemon.gossip().membersIn(Phase.UP), nodeIndex) ? "" : " not up")
                 + (formationDriver == null ? "" : " " + formationDriver);
     }

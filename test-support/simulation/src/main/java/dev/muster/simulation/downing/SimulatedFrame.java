@@ -10,7 +10,10 @@ sealed interface SimulatedFrame {
     /** A message of the formation protocol, encoded with the production codec. */
     record FormationPacket(ByteBuffer bytes) implements SimulatedFrame {}
 
-    /** A periodic broadcast of a node's formation state, which SWIM spreads in production. */
+    /**
+     * A periodic broadcast of the sender's progress in forming or joining a cluster. In production, SWIM gossip carries
+     * this state instead.
+     */
     record Advertisement(int from, ByteBuffer advertisedState) implements SimulatedFrame {}
 
     /** A SWIM packet, encoded with the production codec. */
@@ -42,7 +45,10 @@ sealed interface SimulatedFrame {
         /** Confirms that the recipient has been admitted as a member. */
         record Welcome(GossipModel gossip) implements PekkoMessage {}
 
-        /** Reports that the recipient was removed. The sender ignores all of its messages, so it must restart. */
+        /**
+         * Reports that the recipient was removed from the cluster. The sender ignores all further messages from the
+         * recipient, so the recipient must restart.
+         */
         record Quarantined() implements PekkoMessage {}
 
         /** Reports that the sender has handed off all of its shards and is terminating. */

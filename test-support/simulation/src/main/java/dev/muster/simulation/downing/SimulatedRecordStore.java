@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * A simulated store that holds the cluster record and updates it by compare-and-set. Cuts between nodes do not affect
- * it. It has faults of its own: some requests are executed only after the caller has timed out, some replies are lost,
- * and at times it is unreachable for some or all nodes.
+ * A simulated database that holds one record, which identifies the active cluster, and updates it by compare-and-set.
+ * Network cuts between nodes do not affect it. It has faults of its own: some requests are executed only after the
+ * caller has timed out, some replies are lost, and at times it is unreachable for some or all nodes.
  */
 final class SimulatedRecordStore {
     private static final long REQUEST_TIMEOUT_NANOS = 2_000 * DowningWorld.MILLISECOND;
@@ -28,7 +28,7 @@ final class SimulatedRecordStore {
 
     SimulatedRecordStore(DowningWorld world) {
         this.world = world;
-        this.random = world.network.random("store");
+        this.random = world.network.newRandomStream("store");
         long chaosNanos = world.plan.chaosNanos();
         for (int count = random.nextInt(MAX_OUTAGES + 1); count > 0; count--) {
             long fromNanos = random.nextLong(chaosNanos);
@@ -43,8 +43,8 @@ final class SimulatedRecordStore {
     }
 
     /**
-     * Replaces the record if {@code next} has the following revision. The reply contains the resulting record in either
-     * case.
+     * Replaces the stored record if the revision of {@code next} is exactly one higher. Whether or not it was replaced,
+     * the reply contains the record that is now stored.
      */
     void compareAndSet(
             SimulatedDowningNode caller, ClusterRecord next, Consumer<ClusterRecord> onReply, Runnable onTimeout) {

@@ -49,19 +49,19 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
                 world.nodeTable.nodeId(node.nodeIndex),
                 world.network.nowNanos() / DowningWorld.MILLISECOND + node.nodeIndex,
                 SwimSettings.lan(),
-                world.network.random("swim " + node.nodeIndex),
+                world.network.newRandomStream("swim " + node.nodeIndex),
                 node.localClockNanos());
     }
 
     // ---- SWIM
 
     @Override
-    public void onHeardFrom(int nodeIndex, long heardBySender) {
-        // SWIM relies on its own probes.
+    public void recordSenderIfTracked(int nodeIndex, long heardBySender) {
+        // Nothing to do: SWIM detects failures with its own probes and ignores other traffic.
     }
 
     @Override
-    public long directlyHeardNodes() {
+    public long recentSendersMaskOrZeroIfUntracked() {
         return 0;
     }
 
@@ -70,7 +70,7 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
         if (frame instanceof SimulatedFrame.SwimPacket swimPacket) {
             Packet packet = CODEC.decode(swimPacket.bytes().array());
             if (!node.daemon.gossip().isRemoved(world.nodeTable.indexOf(packet.from()))) {
-                execute(swim.receive(node.localClockNanos(), packet));
+                executeAndScheduleNextTick(swim.receive(node.localClockNanos(), packet));
             }
         } else if (frame instanceof SimulatedFrame.Heartbeat heartbeat && heartbeat.to() == node.nodeIndex) {
             if (heartbeat.isReply()) {
@@ -81,14 +81,15 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
         }
     }
 
-    private void execute(List<SwimOutput> outputs) {
+    private void executeAndScheduleNextTick(List<SwimOutput> outputs) {
         outputs.forEach(output -> output.dispatchTo(this));
         VirtualTimer pendingTimer = timer;
         if (pendingTimer != null) {
             pendingTimer.cancel();
         }
         long waitNanos = Math.max(DowningWorld.MILLISECOND, swim.nextTickNanos() - node.localClockNanos());
-        timer = world.network.scheduleTimer(node.name, waitNanos, () -> execute(swim.tick(node.localClockNanos())));
+        timer = world.network.scheduleTimer(
+                node.name, waitNanos, () -> executeAndScheduleNextTick(swim.tick(node.localClockNanos())));
     }
 
     @Override
@@ -120,8 +121,8 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
     }
 
     @Override
-    public void onExpelled(SwimOutput.Expelled output) {
-        node.onExpelled();
+    public void onExpelled(SwimOutput.Expelled localNodeExpulsion) {
+        node.shutDownAfterExpulsion();
     }
 
     @Override
@@ -130,25 +131,27 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
     }
 
     @Override
-    public long version() {
+    public long statusChangeToken() {
         return version;
     }
 
     @Override
-    public Isolation isolation() {
+    public Isolation localIsolationStatus() {
         return isolation;
     }
 
-    // ---- Pekko
+    // ---- Pekko's heartbeats and reachability checks
 
     @Override
     public long findUnreachable(long members) {
         BitMasks.forEach(
                 members & ~knownMembers,
-                nodeIndex -> execute(swim.addClusterMember(node.localClockNanos(), world.nodeTable.nodeId(nodeIndex))));
+                nodeIndex -> executeAndScheduleNextTick(
+                        swim.addClusterMember(node.localClockNanos(), world.nodeTable.nodeId(nodeIndex))));
         BitMasks.forEach(
                 knownMembers & ~members,
-                nodeIndex -> execute(swim.remove(node.localClockNanos(), world.nodeTable.nodeId(nodeIndex))));
+                nodeIndex -> executeAndScheduleNextTick(
+                        swim.remove(node.localClockNanos(), world.nodeTable.nodeId(nodeIndex))));
         knownMembers = members;
         long receivers = nextMembersInRing(members) | (unreachableMembers & members);
         if (node.localClockNanos() - lastHeartbeatNanos >= HeartbeatMonitor.HEARTBEAT_INTERVAL.toNanos()) {
@@ -166,7 +169,10 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
         return unreachableMembers;
     }
 
-    /** Sends a heartbeat. If the member has not replied within a second of the first one, monitoring starts anyway. */
+    /**
+     * Sends a heartbeat to a member. Failure detection for a member normally starts with its first reply; if none has
+     * arrived a second after the first heartbeat, it starts anyway.
+     */
     private void monitorAndSendHeartbeat(int nodeIndex) {
         firstHeartbeatSentNanos[nodeIndex] = firstHeartbeatSentNanos[nodeIndex] == UNSEEN
                 ? node.localClockNanos()

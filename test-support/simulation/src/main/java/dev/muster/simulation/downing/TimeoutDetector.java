@@ -9,8 +9,9 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * A cheap stand-in for SWIM. A node counts as alive if this node has recently received a message from it, or from
- * another node that has. Only the newest known node at each address gets a status.
+ * A timeout-based failure detector that is cheaper to simulate than SWIM. A node counts as alive if this node has
+ * recently received a message from it, or from another node that has. If a node has restarted, only its newest known
+ * process gets a status.
  */
 final class TimeoutDetector implements SimulatedFailureDetector {
     private static final long NEVER = Long.MIN_VALUE / 2;
@@ -38,7 +39,7 @@ final class TimeoutDetector implements SimulatedFailureDetector {
     }
 
     @Override
-    public void onHeardFrom(int nodeIndex, long heardBySender) {
+    public void recordSenderIfTracked(int nodeIndex, long heardBySender) {
         long nowNanos = clock.getAsLong();
         lastDirectNanos[nodeIndex] = nowNanos;
         BitMasks.forEach(heardBySender, other -> lastIndirectNanos[other] = nowNanos);
@@ -50,7 +51,7 @@ final class TimeoutDetector implements SimulatedFailureDetector {
     }
 
     @Override
-    public long directlyHeardNodes() {
+    public long recentSendersMaskOrZeroIfUntracked() {
         return nodesSeenWithinTimeout(lastDirectNanos);
     }
 
@@ -69,13 +70,13 @@ final class TimeoutDetector implements SimulatedFailureDetector {
             boolean isNew = BitMasks.contains(members, nodeIndex) && lastDirectNanos[nodeIndex] == NEVER;
             lastDirectNanos[nodeIndex] = isNew ? clock.getAsLong() : lastDirectNanos[nodeIndex];
         }
-        return members & ~directlyHeardNodes();
+        return members & ~recentSendersMaskOrZeroIfUntracked();
     }
 
     @Override
     public SortedMap<NodeId, Status> statuses() {
         SortedMap<NodeId, Status> statuses = new TreeMap<>();
-        long alive = directlyHeardNodes() | nodesSeenWithinTimeout(lastIndirectNanos);
+        long alive = recentSendersMaskOrZeroIfUntracked() | nodesSeenWithinTimeout(lastIndirectNanos);
         for (int address = 0; address < nodeTable.addressCount; address++) {
             int newest = newestKnownNodeAt(address);
             if (newest >= 0) {
@@ -87,14 +88,14 @@ final class TimeoutDetector implements SimulatedFailureDetector {
     }
 
     @Override
-    public long version() {
+    public long statusChangeToken() {
         long known = 0;
         for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
             known |= lastDirectNanos[nodeIndex] != NEVER || lastIndirectNanos[nodeIndex] != NEVER
                     ? BitMasks.of(nodeIndex)
                     : 0;
         }
-        return 31 * known + (directlyHeardNodes() | nodesSeenWithinTimeout(lastIndirectNanos));
+        return 31 * known + (recentSendersMaskOrZeroIfUntracked() | nodesSeenWithinTimeout(lastIndirectNanos));
     }
 
     private int newestKnownNodeAt(int address) {
@@ -108,7 +109,7 @@ final class TimeoutDetector implements SimulatedFailureDetector {
     }
 
     @Override
-    public Isolation isolation() {
-        return directlyHeardNodes() == BitMasks.of(self) ? Isolation.ISOLATED : Isolation.CONNECTED;
+    public Isolation localIsolationStatus() {
+        return recentSendersMaskOrZeroIfUntracked() == BitMasks.of(self) ? Isolation.ISOLATED : Isolation.CONNECTED;
     }
 }

@@ -13,17 +13,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts a {@link ExploredCluster} to the {@link Explorer}. In every state, the next step is either one of the possible
- * disturbances, while the budget lasts, or half a round of normal operation.
+ * Adapts an {@link ExploredCluster} to the model checker, {@link Explorer}. In every state, the next step either
+ * injects a fault or membership change, up to a limit, or runs the next phase of normal operation, which alternates
+ * between lease renewal and membership gossip.
  */
 public final class Exploration implements Explorer.State<Exploration.Step> {
     /** The predefined scenarios, by name. */
     public static final Map<String, ExplorationScenario> SCENARIOS = createScenarios();
 
-    /** The number of steps after which all initial members are up and hold leases. */
+    /**
+     * The number of fault-free steps that run before model checking starts, so that all initial members are up and hold
+     * leases.
+     */
     private static final int WARMUP_STEPS = 24;
 
-    /** A step of a schedule: a disturbance, or half a round of normal operation if {@code disturbance} is null. */
+    /**
+     * One step of the model checker. It injects {@code disturbance}, a fault or membership change, or lets the cluster
+     * run its next lease or membership phase if that is null.
+     */
     public record Step(@Nullable Disturbance disturbance, String description) {
         private static final Step ROUND = new Step(null, "round");
 
@@ -67,7 +74,7 @@ public final class Exploration implements Explorer.State<Exploration.Step> {
     public static Explorer.Result<Step> explore(ExplorationScenario scenario, int maxStates) {
         ExploredCluster cluster = new ExploredCluster(scenario);
         for (int round = 0; round < WARMUP_STEPS; round++) {
-            cluster.runHalfRound();
+            cluster.runNextLeaseOrMembershipPhase();
         }
         return Explorer.explore(new Exploration(cluster, scenario.maxDisturbances()), maxStates);
     }
@@ -87,7 +94,7 @@ public final class Exploration implements Explorer.State<Exploration.Step> {
     public void apply(Step step) {
         Disturbance disturbance = step.disturbance();
         if (disturbance == null) {
-            cluster.runHalfRound();
+            cluster.runNextLeaseOrMembershipPhase();
         } else {
             cluster.applyDisturbance(disturbance);
             remainingDisturbances--;
@@ -105,7 +112,7 @@ public final class Exploration implements Explorer.State<Exploration.Step> {
     }
 
     @Override
-    public int budget() {
+    public int remainingFaultBudget() {
         return remainingDisturbances;
     }
 }

@@ -44,7 +44,7 @@ final class ExploredCluster {
         nodes[0].isRunning = true;
         nodes[0].daemon.formCluster();
         for (int nodeIndex = 1; nodeIndex < scenario.nodes(); nodeIndex++) {
-            join(nodeIndex);
+            joinThroughFirstAcceptingMember(nodeIndex);
         }
     }
 
@@ -57,7 +57,7 @@ final class ExploredCluster {
         isLeasePhaseDone = from.isLeasePhaseDone;
         nodes = new ExploredNode[nodeTable.nodeCount];
         for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
-            nodes[nodeIndex] = from.nodes[nodeIndex].copyInto(this);
+            nodes[nodeIndex] = from.nodes[nodeIndex].copyForCluster(this);
         }
     }
 
@@ -67,18 +67,18 @@ final class ExploredCluster {
 
     // ---- disturbances
 
-    /** Returns every disturbance that can be applied in the current state. */
+    /** Returns every fault or membership change that the model checker can inject in the current state. */
     List<Disturbance> possibleDisturbances() {
         List<Disturbance> all = new ArrayList<>();
         for (Disturbance.Kind kind : scenario.kinds()) {
-            for (int target : possibleTargets(kind)) {
+            for (int target : possibleDisturbanceTargets(kind)) {
                 all.add(new Disturbance(kind, target));
             }
         }
         return all;
     }
 
-    private List<Integer> possibleTargets(Disturbance.Kind kind) {
+    private List<Integer> possibleDisturbanceTargets(Disturbance.Kind kind) {
         List<Integer> choices = new ArrayList<>();
         if (kind == Disturbance.Kind.LINKS) {
             choices.addAll(LinkSets.of(nodeTable.nodeCount, scenario.linkMode()));
@@ -91,14 +91,14 @@ final class ExploredCluster {
                     choices.add(from * nodeTable.nodeCount + to);
                 }
             }
-            if (kind != Disturbance.Kind.DELAY && isPossible(kind, from)) {
+            if (kind != Disturbance.Kind.DELAY && canApplyDisturbance(kind, from)) {
                 choices.add(from);
             }
         }
         return choices;
     }
 
-    private boolean isPossible(Disturbance.Kind kind, int nodeIndex) {
+    private boolean canApplyDisturbance(Disturbance.Kind kind, int nodeIndex) {
         return switch (kind) {
             case PAUSE -> isAlive(nodeIndex);
             case CRASH, LEAVE -> isAliveAndUnpaused(nodeIndex);
@@ -114,44 +114,44 @@ final class ExploredCluster {
             case LINKS -> openLinks = target;
             case DELAY -> {
                 delayedLinks ^= 1 << target;
-                releaseHeldMessages(target % nodeTable.nodeCount);
+                deliverBufferedMessagesTwice(target % nodeTable.nodeCount);
             }
             case PAUSE -> {
                 nodes[target].isPaused = !nodes[target].isPaused;
-                releaseHeldMessages(target);
+                deliverBufferedMessagesTwice(target);
             }
             case CRASH -> nodes[target].isRunning = false;
             case LEAVE -> {
-                nodes[target].daemon.leave(target);
-                nodes[target].reportGossipChange();
+                nodes[target].daemon.markLeaving(target);
+                nodes[target].notifyDowningIfGossipChanged();
             }
-            case JOIN -> join(target);
+            case JOIN -> joinThroughFirstAcceptingMember(target);
         }
     }
 
     /**
-     * Delivers the node's held messages, unless it is still paused or their link is still delayed. Each is delivered
-     * twice, to cover duplication.
+     * Delivers the messages that were buffered for a node, unless it is still paused or their link is still delayed.
+     * Each is delivered twice, to test the handling of duplicates.
      */
-    private void releaseHeldMessages(int nodeIndex) {
+    private void deliverBufferedMessagesTwice(int nodeIndex) {
         List<Envelope> held = List.copyOf(nodes[nodeIndex].heldMessages);
         nodes[nodeIndex].heldMessages.clear();
         inFlight.addAll(held);
         inFlight.addAll(held);
-        deliverAll();
+        deliverInFlightMessages();
     }
 
-    private void join(int nodeIndex) {
+    private void joinThroughFirstAcceptingMember(int nodeIndex) {
         for (int other = 0; other < nodeTable.nodeCount; other++) {
             if (other != nodeIndex
                     && isAliveAndUnpaused(other)
                     && isLinkOpen(nodeIndex, other)
                     && isLinkOpen(other, nodeIndex)
-                    && nodes[other].daemon.handleJoinRequest(nodeIndex)) {
+                    && nodes[other].daemon.tryAdmitJoiner(nodeIndex)) {
                 nodes[nodeIndex].isRunning = true;
                 nodes[nodeIndex].daemon.onWelcome(nodes[other].daemon.gossip());
-                nodes[other].reportGossipChange();
-                nodes[nodeIndex].reportGossipChange();
+                nodes[other].notifyDowningIfGossipChanged();
+                nodes[nodeIndex].notifyDowningIfGossipChanged();
                 return;
             }
         }
@@ -159,28 +159,31 @@ final class ExploredCluster {
 
     // ---- rounds
 
-    /** Runs the next half of a round. The halves alternate between the lease protocol and Pekko's membership logic. */
-    void runHalfRound() {
+    /**
+     * Advances the simulation by one phase and checks that no shard can have two owners. Calls alternate between
+     * renewing leases and running Pekko's failure detection, gossip and leader actions.
+     */
+    void runNextLeaseOrMembershipPhase() {
         isLeasePhaseDone = !isLeasePhaseDone;
         if (isLeasePhaseDone) {
-            runLeasePhase();
+            advanceClockAndRenewLeases();
         } else {
-            runMembershipPhase();
+            detectFailuresGossipAndRunLeaderActions();
         }
-        checkSingleOwner();
+        checkSingleShardOwner();
     }
 
-    private void runLeasePhase() {
+    private void advanceClockAndRenewLeases() {
         nowNanos += ExplorationScenario.ROUND_NANOS;
         for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
             if (isAliveAndUnpaused(nodeIndex)) {
                 nodes[nodeIndex].execute(nodes[nodeIndex].downing.tick(nowNanos));
-                deliverAll();
+                deliverInFlightMessages();
             }
         }
     }
 
-    private void runMembershipPhase() {
+    private void detectFailuresGossipAndRunLeaderActions() {
         for (int nodeIndex = 0; nodeIndex < nodeTable.nodeCount; nodeIndex++) {
             if (isAliveAndUnpaused(nodeIndex)) {
                 nodes[nodeIndex].detectFailures();
@@ -199,7 +202,7 @@ final class ExploredCluster {
             for (int to = 0; to < nodeTable.nodeCount; to++) {
                 if (from != to
                         && isAliveAndUnpaused(from)
-                        && BitMasks.contains(nodes[from].daemon.gossipTargets(), to)) {
+                        && BitMasks.contains(nodes[from].daemon.gossipTargetsMask(), to)) {
                     exchangeGossip(from, to);
                 }
             }
@@ -208,11 +211,11 @@ final class ExploredCluster {
 
     private void exchangeGossip(int from, int to) {
         if (isLinkOpen(from, to) && isAliveAndUnpaused(to)) {
-            boolean shouldReply = nodes[to].daemon.receiveGossip(from, nodes[from].daemon.gossip());
-            nodes[to].reportGossipChange();
-            if (shouldReply && isLinkOpen(to, from) && BitMasks.contains(nodes[to].daemon.gossipTargets(), from)) {
-                nodes[from].daemon.receiveGossip(to, nodes[to].daemon.gossip());
-                nodes[from].reportGossipChange();
+            boolean shouldReply = nodes[to].daemon.mergeGossipAndCheckReplyNeeded(from, nodes[from].daemon.gossip());
+            nodes[to].notifyDowningIfGossipChanged();
+            if (shouldReply && isLinkOpen(to, from) && BitMasks.contains(nodes[to].daemon.gossipTargetsMask(), from)) {
+                nodes[from].daemon.mergeGossipAndCheckReplyNeeded(to, nodes[to].daemon.gossip());
+                nodes[from].notifyDowningIfGossipChanged();
             }
         }
     }
@@ -222,15 +225,15 @@ final class ExploredCluster {
         daemon.runLeaderActions();
         if (daemon.isExiting()
                 && !daemon.isTerminated()
-                && BitMasks.contains(daemon.gossip().seen(), nodeIndex)) {
-            BitMasks.forEach(daemon.completeExit(), leader -> {
+                && BitMasks.contains(daemon.gossip().seenByMask(), nodeIndex)) {
+            BitMasks.forEach(daemon.terminateAndGetLeadersToNotify(), leader -> {
                 if (isAliveAndUnpaused(leader) && isLinkOpen(nodeIndex, leader)) {
                     nodes[leader].daemon.onExitingConfirmed(nodeIndex);
                 }
             });
         }
         if (!daemon.isTerminated()) {
-            nodes[nodeIndex].reportGossipChange();
+            nodes[nodeIndex].notifyDowningIfGossipChanged();
         }
     }
 
@@ -239,13 +242,13 @@ final class ExploredCluster {
     }
 
     /** Queues a message for delivery, unless its link is cut. */
-    void send(Envelope envelope) {
+    void enqueueIfLinkOpen(Envelope envelope) {
         if (isLinkOpen(envelope.from(), envelope.to())) {
             inFlight.add(envelope);
         }
     }
 
-    void deliverAll() {
+    void deliverInFlightMessages() {
         for (Envelope envelope = inFlight.poll(); envelope != null; envelope = inFlight.poll()) {
             ExploredNode to = nodes[envelope.to()];
             if (to.isRunning && (to.isPaused || isLinkDelayed(envelope.from(), envelope.to()))) {
@@ -262,10 +265,10 @@ final class ExploredCluster {
     // ---- invariants
 
     /**
-     * Checks that a node whose shards may have been reassigned does not hold a lease at the same time as a possible new
-     * owner.
+     * Checks for split brain: once a coordinator may reassign a node's shards, that node must not hold a lease while
+     * any member that could take them over holds one.
      */
-    private void checkSingleOwner() {
+    private void checkSingleShardOwner() {
         for (int oldOwner = 0; oldOwner < nodeTable.nodeCount; oldOwner++) {
             if (!hasLease(oldOwner)) {
                 continue;
@@ -307,7 +310,7 @@ final class ExploredCluster {
         return (openLinks >>> (from * nodeTable.nodeCount + to) & 1) != 0;
     }
 
-    // ---- state digest
+    // ---- hashing the state, so that the model checker can recognize visited states
 
     StateDigest.Value digest() {
         StateDigest digest = new StateDigest();
@@ -317,9 +320,9 @@ final class ExploredCluster {
         digest.add(openLinks + ((long) delayedLinks << 32));
         digest.add(isLeasePhaseDone ? 1 : 0);
         for (ExploredNode node : nodes) {
-            node.addToDigest(digest, reflector, gossips);
+            node.addToStateHash(digest, reflector, gossips);
         }
-        GossipModel.addToDigest(gossips, digest);
+        GossipModel.addToStateHash(gossips, digest);
         return digest.value();
     }
 

@@ -55,7 +55,7 @@ final class ExploredNode implements SimulatedDowningHandler {
         Arrays.fill(reassignableAtNanos, Long.MAX_VALUE);
     }
 
-    ExploredNode copyInto(ExploredCluster other) {
+    ExploredNode copyForCluster(ExploredCluster other) {
         ExploredNode node = new ExploredNode(other, nodeIndex, daemon.copy());
         StateReflector.copy(downing, node.downing);
         node.reportedGossip = reportedGossip;
@@ -72,7 +72,10 @@ final class ExploredNode implements SimulatedDowningHandler {
         return isRunning && !daemon.isTerminated();
     }
 
-    /** Reports the nodes that have been silent for too many rounds, or are fenced, to the daemon as unreachable. */
+    /**
+     * Marks other nodes as unreachable in this node's gossip if they have not responded for too many simulation rounds,
+     * or have been fenced so that they can no longer hold a lease.
+     */
     void detectFailures() {
         int detectionRounds = cluster.scenario.detectionRounds();
         long unavailable = 0;
@@ -85,13 +88,13 @@ final class ExploredNode implements SimulatedDowningHandler {
         }
         fencedNodes &= daemon.gossip().members();
         daemon.updateReachability(unavailable | fencedNodes);
-        reportGossipChange();
+        notifyDowningIfGossipChanged();
     }
 
     /** Passes a new cluster view to the downing state machine if the gossip has changed. */
-    void reportGossipChange() {
+    void notifyDowningIfGossipChanged() {
         GossipModel next = daemon.gossip();
-        if (next.hasSameView(reportedGossip)) {
+        if (next.equalsIgnoringVersions(reportedGossip)) {
             return;
         }
         BitMasks.forEach(
@@ -107,7 +110,7 @@ final class ExploredNode implements SimulatedDowningHandler {
                         BitMasks.contains(unreachable, other) ? Status.UNREACHABLE : Status.ALIVE));
         execute(downing.onViewChanged(
                 cluster.nowNanos(), ClusterViews.fromGossip(nodeTable, next, statuses, Isolation.CONNECTED)));
-        cluster.deliverAll();
+        cluster.deliverInFlightMessages();
     }
 
     void execute(List<DowningOutput> outputs) {
@@ -116,7 +119,7 @@ final class ExploredNode implements SimulatedDowningHandler {
 
     @Override
     public void onSend(DowningOutput.Send output) {
-        cluster.send(new Envelope(nodeIndex, nodeTable.indexOf(output.to()), output.message()));
+        cluster.enqueueIfLinkOpen(new Envelope(nodeIndex, nodeTable.indexOf(output.to()), output.message()));
     }
 
     @Override
@@ -144,8 +147,8 @@ final class ExploredNode implements SimulatedDowningHandler {
 
     @Override
     public void onDown(DowningOutput.Down output) {
-        output.decision().victims().forEach(victim -> daemon.down(nodeTable.indexOf(victim)));
-        reportGossipChange();
+        output.decision().victims().forEach(victim -> daemon.markDown(nodeTable.indexOf(victim)));
+        notifyDowningIfGossipChanged();
     }
 
     @Override
@@ -159,16 +162,17 @@ final class ExploredNode implements SimulatedDowningHandler {
     }
 
     /**
-     * Adds this node's state to the digest. Its gossips are only appended to {@code gossips}, because those of all
-     * nodes are digested together.
+     * Adds this node's state to the hash with which the model checker recognizes visited states. Its membership gossip
+     * is not hashed here but appended to {@code gossips}, because versions are hashed relative to those of all other
+     * nodes.
      */
-    void addToDigest(StateDigest digest, StateReflector reflector, List<GossipModel> gossips) {
+    void addToStateHash(StateDigest digest, StateReflector reflector, List<GossipModel> gossips) {
         digest.add((isAlive() ? 1 : 0) + (isPaused ? 2 : 0) + (daemon.isMember() ? 4 : 0));
         if (isAlive()) {
-            reflector.addStateMachine(
+            reflector.hashStateMachine(
                     downing, heldMessages.stream().map(Envelope::message).toList());
             digest.add(fencedNodes);
-            daemon.addToDigest(digest);
+            daemon.addToStateHash(digest);
             gossips.add(daemon.gossip());
             gossips.add(reportedGossip);
             for (int other = 0; other < nodeTable.nodeCount; other++) {

@@ -26,16 +26,17 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies and digests the downing state machine by reflection, so that production code does not need to support either.
+ * Copies and hashes the downing state machine by reflection for the model checker, so that production code does not
+ * need to support either.
  *
- * <p>The digest depends on field names. A numeric field or collection whose name ends in {@code Nanos} holds
- * timestamps, and any other number is treated as a renewal number. A record component named {@code sentNanos} marks a
- * pending renewal. Renaming such fields in the {@code lease} package changes which states count as equal.
+ * <p>The hash depends on field names. A numeric field or collection whose name ends in {@code Nanos} holds timestamps,
+ * and any other number is treated as the sequence number of a lease renewal. A record component named {@code sentNanos}
+ * marks a pending renewal. Renaming such fields in the {@code lease} package changes which states count as equal.
  *
- * <p>Timestamps are digested relative to the current time, and all those older than a horizon count as equal because
- * the protocol no longer distinguishes them. An idle cluster is therefore a finite set of states.
+ * <p>Timestamps are hashed relative to the current time. All those more than {@code horizonNanos} in the past count as
+ * equal, because the protocol no longer distinguishes them. An idle cluster therefore has a finite number of states.
  */
-@SuppressWarnings({"EnumOrdinal", "unchecked"}) // the ordinal is only used in an in-memory digest
+@SuppressWarnings({"EnumOrdinal", "unchecked"}) // enum ordinals only go into an in-memory hash and are never stored
 final class StateReflector {
     private static final String STATE_MACHINE_PACKAGE = DowningStateMachine.class.getPackageName();
     private static final String TIMESTAMP_SUFFIX = "Nanos";
@@ -48,14 +49,17 @@ final class StateReflector {
     private final StateDigest digest;
     private final Set<Object> digested = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /** Creates an instance that digests timestamps relative to {@code nowNanos}. */
+    /**
+     * Creates an instance that adds state to the hash {@code digest}. Timestamps are hashed relative to
+     * {@code nowNanos}, and all those more than {@code horizonNanos} in the past count as equal.
+     */
     StateReflector(long nowNanos, long horizonNanos, StateDigest digest) {
         this.nowNanos = nowNanos;
         this.horizonNanos = horizonNanos;
         this.digest = digest;
     }
 
-    // ---- copies
+    // ---- copying the state machine
 
     /**
      * Copies the state of {@code from} into {@code to}, which must have been constructed with the same arguments.
@@ -69,7 +73,7 @@ final class StateReflector {
     /** Copies recursively. {@code visited} ensures that a component shared by several others is copied only once. */
     private static void copy(Object from, Object to, Set<Object> visited) {
         try {
-            for (Field field : fieldsOf(from.getClass())) {
+            for (Field field : instanceFieldsOf(from.getClass())) {
                 Object value = field.get(from);
                 if (!Modifier.isFinal(field.getModifiers())) {
                     field.set(to, value);
@@ -89,13 +93,14 @@ final class StateReflector {
     }
 
     /**
-     * Copies a record of the state machine, because it may contain mutable collections. Returns other values unchanged.
+     * Copies the value if it is a Java record from the downing state machine's package, because such a record may
+     * contain mutable collections. Returns other values unchanged.
      */
     private static Object copyIfMutableRecord(Object value) {
         if (!(value instanceof Record) || !isInStateMachinePackage(value) || value instanceof Decision) {
             return value;
         }
-        List<Field> fields = fieldsOf(value.getClass());
+        List<Field> fields = instanceFieldsOf(value.getClass());
         try {
             Object[] arguments = new Object[fields.size()];
             for (int index = 0; index < arguments.length; index++) {
@@ -104,7 +109,7 @@ final class StateReflector {
                         ? new TreeMap<>(map)
                         : part instanceof TreeSet<?> set ? new TreeSet<>(set) : part;
             }
-            return constructorOf(value.getClass()).newInstance(arguments);
+            return canonicalConstructorOf(value.getClass()).newInstance(arguments);
         } catch (IllegalAccessException | InstantiationException | InvocationTargetException failure) {
             throw new LinkageError("Failed to copy a record of the downing state machine", failure);
         }
@@ -114,7 +119,10 @@ final class StateReflector {
         return value.getClass().getPackageName().equals(STATE_MACHINE_PACKAGE);
     }
 
-    /** Returns whether the value is a mutable part of the state machine, such as the lease grantor. */
+    /**
+     * Returns whether the value is a mutable object inside the downing state machine, that is, an instance of a class
+     * in its package that is neither a record nor an enum.
+     */
     private static boolean isStatefulComponent(@Nullable Object value) {
         return value != null
                 && isInStateMachinePackage(value)
@@ -122,7 +130,7 @@ final class StateReflector {
                 && !(value instanceof Enum);
     }
 
-    private static List<Field> fieldsOf(Class<?> type) {
+    private static List<Field> instanceFieldsOf(Class<?> type) {
         return FIELDS.computeIfAbsent(type, element -> {
             List<Field> fields = Arrays.stream(element.getDeclaredFields())
                     .filter(field -> !Modifier.isStatic(field.getModifiers()) && !field.isSynthetic())
@@ -132,7 +140,7 @@ final class StateReflector {
         });
     }
 
-    private static Constructor<?> constructorOf(Class<?> type) {
+    private static Constructor<?> canonicalConstructorOf(Class<?> type) {
         return CONSTRUCTORS.computeIfAbsent(type, element -> {
             Class<?>[] types = Arrays.stream(element.getRecordComponents())
                     .map(RecordComponent::getType)
@@ -147,29 +155,35 @@ final class StateReflector {
         });
     }
 
-    // ---- digests
+    // ---- hashing the state machine
 
-    /** Adds the state of the state machine and the messages held back for it. */
-    void addStateMachine(DowningStateMachine downing, List<LeaseMessage> heldMessages) {
+    /**
+     * Adds a node's downing state machine to the state hash, together with the messages that are waiting for that node
+     * because it is paused or a link is delayed.
+     */
+    void hashStateMachine(DowningStateMachine downing, List<LeaseMessage> heldMessages) {
         pendingVoteNumbers = heldMessages.stream()
                 .filter(LeaseMessage.Vote.class::isInstance)
                 .map(LeaseMessage::number)
                 .toList();
-        addFields(downing);
-        heldMessages.forEach(message -> addValue("waiting", message));
+        hashMutableFields(downing);
+        heldMessages.forEach(message -> hashValue("waiting", message));
     }
 
-    /** Adds all fields of a component, except for constants set by the constructor and for the cluster view. */
-    private void addFields(Object component) {
+    /**
+     * Adds an object's fields to the state hash. Skips constants set by the constructor, and values derived from the
+     * membership gossip, which is hashed separately.
+     */
+    private void hashMutableFields(Object component) {
         try {
-            for (Field field : fieldsOf(component.getClass())) {
+            for (Field field : instanceFieldsOf(component.getClass())) {
                 Object value = field.get(component);
                 boolean isConstant = Modifier.isFinal(field.getModifiers())
                         && !(value instanceof Map)
                         && !(value instanceof Collection)
                         && !isStatefulComponent(value);
                 if (!isConstant && !isDerivedFromGossip(value)) {
-                    addValue(field.getName(), value);
+                    hashValue(field.getName(), value);
                 }
             }
         } catch (IllegalAccessException failure) {
@@ -177,14 +191,17 @@ final class StateReflector {
         }
     }
 
-    /** Returns whether the value is derived from the gossip, which is digested separately. */
+    /**
+     * Returns whether the value is computed from the membership gossip. The state hash skips such values, because it
+     * already includes the gossip.
+     */
     private static boolean isDerivedFromGossip(@Nullable Object value) {
         return value instanceof Picture || value instanceof Judgement || value instanceof Census;
     }
 
-    private void addValue(String name, @Nullable Object value) {
+    private void hashValue(String name, @Nullable Object value) {
         if (value instanceof Number number) {
-            addNumber(name, number.longValue());
+            hashTimestampOrSequenceNumber(name, number.longValue());
         } else if (value instanceof Boolean flag) {
             digest.add(flag ? 1 : 0);
         } else if (value instanceof Enum<?> constant) {
@@ -193,22 +210,22 @@ final class StateReflector {
             digest.add(node.uid());
         } else if (value instanceof Map<?, ?> map) {
             map.forEach((key, element) -> {
-                addValue(name, key);
-                addValue(name, element);
+                hashValue(name, key);
+                hashValue(name, element);
             });
             digest.add(-1);
         } else if (value instanceof Collection<?> collection) {
-            collection.forEach(element -> addValue(name, element));
+            collection.forEach(element -> hashValue(name, element));
             digest.add(-2);
         } else if (value instanceof Decision decision) {
-            addValue(name, decision.victims());
+            hashValue(name, decision.victims());
         } else if (value instanceof LeaseMessage.Renew renewal) {
-            addValue(name, renewal.claims());
+            hashValue(name, renewal.claims());
         } else if (value instanceof Record record) {
-            addRecord(record);
+            hashRecordUnlessExpired(record);
         } else if (value != null && isStatefulComponent(value)) {
             if (digested.add(value)) {
-                addFields(value);
+                hashMutableFields(value);
             }
         } else if (value != null) {
             throw new AssertionError("cannot digest a " + value.getClass());
@@ -216,10 +233,11 @@ final class StateReflector {
     }
 
     /**
-     * Adds a timestamp or a renewal number. A renewal number matters only in comparison with the numbers of the votes
-     * that are still to be delivered.
+     * Adds a number to the state hash. A timestamp is hashed relative to the current time. Any other number is the
+     * sequence number of a lease renewal, and is hashed only by how it compares with the sequence numbers in
+     * undelivered replies.
      */
-    private void addNumber(String name, long number) {
+    private void hashTimestampOrSequenceNumber(String name, long number) {
         if (name.endsWith(TIMESTAMP_SUFFIX)) {
             digest.add(Math.max(-horizonNanos, number - nowNanos));
         } else {
@@ -228,18 +246,18 @@ final class StateReflector {
     }
 
     /**
-     * Adds the components of a record. Skips pending renewals that are older than the horizon, because they can no
-     * longer extend a lease.
+     * Adds the components of a Java record to the state hash. Skips a record of a lease renewal that was sent too long
+     * ago to still extend the lease, so that it does not make equivalent states differ.
      */
-    private void addRecord(Record record) {
+    private void hashRecordUnlessExpired(Record record) {
         try {
-            for (Field field : fieldsOf(record.getClass())) {
+            for (Field field : instanceFieldsOf(record.getClass())) {
                 if (field.getName().equals("sentNanos") && field.getLong(record) <= nowNanos - horizonNanos) {
                     return;
                 }
             }
-            for (Field field : fieldsOf(record.getClass())) {
-                addValue(field.getName(), field.get(record));
+            for (Field field : instanceFieldsOf(record.getClass())) {
+                hashValue(field.getName(), field.get(record));
             }
         } catch (IllegalAccessException failure) {
             throw new AssertionError(failure);

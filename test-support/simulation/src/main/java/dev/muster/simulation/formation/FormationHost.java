@@ -24,7 +24,7 @@ final class FormationHost {
             return;
         }
         startCount++;
-        SplittableRandom random = world.network().random(address + " life " + startCount);
+        SplittableRandom random = world.network().newRandomStream(address + " life " + startCount);
         NodeId self = new NodeId(address.host(), address.port(), random.nextLong() | 1);
         SimulatedFormationNode started = new SimulatedFormationNode(world, this, self, startCount, random);
         node = started;
@@ -33,23 +33,23 @@ final class FormationHost {
     }
 
     /** Cleans up after the virtual network has crashed this host's node as part of a fault plan. */
-    void onCrashedByNetwork() {
+    void cleanUpAfterInjectedCrash() {
         SimulatedFormationNode stopped = node;
         if (stopped != null) {
             node = null;
             stopped.stop();
-            world.onNodeStopped(stopped.self());
+            world.recordNodeStopTime(stopped.self());
         }
     }
 
     /** Crashes the running node, if there is one, and schedules a restart after the given downtime. */
-    void crash(long downtimeNanos) {
+    void crashAndScheduleRestart(long downtimeNanos) {
         SimulatedFormationNode stopped = node;
         if (stopped != null) {
             node = null;
             stopped.stop();
             world.network().crash(name());
-            world.onNodeStopped(stopped.self());
+            world.recordNodeStopTime(stopped.self());
             world.network().scheduleAt(world.network().nowNanos() + downtimeNanos, this::start);
         }
     }
@@ -72,9 +72,11 @@ final class FormationHost {
         return node == null ? 0 : node.clusterId();
     }
 
-    /** Returns the id of the running node's cluster if the node considers it confirmed, and 0 otherwise. */
+    /**
+     * Returns the id of the running node's cluster if cluster formation has completed on that node, and 0 otherwise.
+     */
     long confirmedClusterId() {
-        return node != null && node.isMember() ? node.clusterId() : 0;
+        return node != null && node.isConfirmedMember() ? node.clusterId() : 0;
     }
 
     @Override

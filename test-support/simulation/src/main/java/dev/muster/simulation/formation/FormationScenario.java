@@ -47,7 +47,9 @@ record FormationScenario(
     static final long SECONDS = 1_000_000_000L;
     private static final Duration CONFIRM_WITHIN = Duration.ofSeconds(5);
 
-    /** The protocol steps that can trigger the crash of the node that performs them. */
+    /**
+     * The steps of the cluster formation protocol after which the simulation can crash the node that performed them.
+     */
     enum FormationStep {
         REQUEST_VOTE,
         VOTE,
@@ -71,10 +73,11 @@ record FormationScenario(
     record Partition(List<Integer> side, boolean isOneWay, long atNanos, long durationNanos) {}
 
     /**
-     * Isolates the founder of the first cluster at the moment it forms that cluster, and restarts some of the other
-     * nodes. They lose their votes while the founder is still waiting for members.
+     * A fault that cuts off the node that forms the first cluster, at the moment it does so, and restarts some of the
+     * other nodes. The restarted nodes lose the record of having voted for it while it is still waiting for them to
+     * join.
      *
-     * @param durationNanos how long the founder is isolated; 0 disables this fault
+     * @param durationNanos how long the founding node is isolated; 0 disables this fault
      * @param restartFraction the probability with which each other node is restarted
      */
     record FounderIsolation(long durationNanos, double restartFraction) {
@@ -127,8 +130,8 @@ record FormationScenario(
     }
 
     /**
-     * Returns a scenario with the same nodes, start times and discovery, but with only the faults of the given plan.
-     * Discovery stays unreliable until at least one second after the plan ends.
+     * Returns a scenario with the same nodes and start times, but with only the faults of the given plan. The discovery
+     * of contact points still returns unreliable results until at least one second after the plan ends.
      */
     FormationScenario withFaultPlan(FaultPlan plan) {
         return new FormationScenario(
@@ -179,8 +182,9 @@ record FormationScenario(
     }
 
     /**
-     * Generates partitions that are at least two seconds apart. A short partition heals before a node that started
-     * during it becomes mature.
+     * Generates random network partitions that are at least two seconds apart. Unless {@code isLong} is true, each
+     * lasts under 2.5 s, which is half of the time allowed for confirming a new cluster. It then heals before a node
+     * that started during it has run long enough for its vote to count unconditionally.
      */
     private static List<Partition> randomPartitions(
             SplittableRandom random, int nodes, long chaosNanos, boolean isLong) {

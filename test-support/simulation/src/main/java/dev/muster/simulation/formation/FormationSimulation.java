@@ -26,7 +26,10 @@ public final class FormationSimulation {
 
     private static final long MIN_CHAOS_NANOS = 12 * FormationScenario.SECONDS;
 
-    /** Creates the state machine for each simulated node, so that tests can disable rules. */
+    /**
+     * Creates the formation state machine for each simulated node, so that tests can substitute one with some safety
+     * rules disabled.
+     */
     @FunctionalInterface
     public interface ProtocolFactory {
         FormationProtocol create(NodeStartTime startTime, FormationSettings settings, RandomGenerator random);
@@ -39,13 +42,16 @@ public final class FormationSimulation {
         return new FormationProtocol(startTime, settings, null, random);
     }
 
-    /** Runs one race of 2 to 9 nodes. */
+    /**
+     * Runs one simulation in which 2 to 9 nodes start concurrently and must form a single cluster despite random
+     * faults.
+     */
     public static FormationRaceResult run(long seed) {
         return run(seed, 0, MIN_CHAOS_NANOS);
     }
 
     /**
-     * Runs one race.
+     * Runs one simulation in which nodes start concurrently and must form a single cluster despite random faults.
      *
      * @param nodeCount the number of nodes, at least 2; 0 chooses 2 to 9 based on the seed
      * @param minChaosNanos the minimum duration of the faults; the seed adds up to 15 seconds
@@ -69,8 +75,8 @@ public final class FormationSimulation {
     }
 
     /**
-     * Returns the names of the nodes in the race for {@code seed}. The node count is interpreted as in
-     * {@link #run(long, int, long)}.
+     * Returns the names of the nodes in the simulation for {@code seed}. If {@code nodeCount} is 0, the seed determines
+     * their number.
      */
     public static List<String> nodeNames(long seed, int nodeCount) {
         return IntStream.range(
@@ -82,7 +88,7 @@ public final class FormationSimulation {
                 .toList();
     }
 
-    /** Runs one race with state machines created by the given factory. */
+    /** Runs one cluster formation simulation, in which the given factory creates each node's state machine. */
     public static FormationRaceResult run(
             long seed, int nodeCount, long minChaosNanos, ProtocolFactory protocolFactory) {
         return new FormationWorld(seed, FormationScenario.random(seed, nodeCount, minChaosNanos), protocolFactory)

@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one formation race. It owns the hosts and the virtual network, injects the faults of the scenario, and checks
- * the invariants.
+ * Runs one simulation of nodes that start concurrently and must form a single cluster. It owns the hosts and the
+ * virtual network, injects the faults of the scenario, and checks the invariants.
  */
 final class FormationWorld {
     /** The delay between a node's crash and its removal from the member lists, which simulates downing. */
@@ -47,10 +47,10 @@ final class FormationWorld {
             hosts.add(host);
             hostNames.put(scenario.addresses().get(index), host.name());
         }
-        scheduleScenario();
+        scheduleNodeStartsAndFaults();
     }
 
-    private void scheduleScenario() {
+    private void scheduleNodeStartsAndFaults() {
         network.setFaults(scenario.linkFaults());
         FaultPlanExecutor.schedulePlan(scenario.faultPlan(), network, new FaultPlanHooks());
         for (int index = 0; index < hosts.size(); index++) {
@@ -58,7 +58,8 @@ final class FormationWorld {
             network.scheduleAt(scenario.startTimesNanos().get(index), host::start);
         }
         for (FormationScenario.Crash crash : scenario.crashes()) {
-            network.scheduleAt(crash.atNanos(), () -> hosts.get(crash.node()).crash(crash.downtimeNanos()));
+            network.scheduleAt(
+                    crash.atNanos(), () -> hosts.get(crash.node()).crashAndScheduleRestart(crash.downtimeNanos()));
         }
         for (FormationScenario.Partition partition : scenario.partitions()) {
             network.scheduleAt(partition.atNanos(), () -> {
@@ -84,38 +85,38 @@ final class FormationWorld {
             stopCrashedNodes();
             for (FormationHost host : hosts) {
                 if (host.name().equals(name)) {
-                    host.onCrashedByNetwork();
+                    host.cleanUpAfterInjectedCrash();
                     host.start();
                 }
             }
         }
 
         @Override
-        public void onFaultStarted(Fault fault) {
+        public void updateNodeStateAfterFaultStart(Fault fault) {
             stopCrashedNodes();
         }
 
         private void stopCrashedNodes() {
             for (FormationHost host : hosts) {
                 if (!network.isRunning(host.name())) {
-                    host.onCrashedByNetwork();
+                    host.cleanUpAfterInjectedCrash();
                 }
             }
         }
     }
 
     /**
-     * Runs the race until all nodes are in one cluster, an invariant is violated, or {@code settleTimeoutNanos} have
-     * passed since the end of the chaos period.
+     * Runs the simulation until all nodes are in one cluster, an invariant is violated, or {@code settleTimeoutNanos}
+     * have passed since fault injection ended.
      */
     FormationRaceResult run(long seed, long settleTimeoutNanos) {
         network.runUntil(scenario.chaosNanos());
         long endNanos = scenario.chaosNanos() + settleTimeoutNanos;
-        while (violation == null && !isSettled() && network.nowNanos() < endNanos) {
+        while (violation == null && !areAllNodesInOneCluster() && network.nowNanos() < endNanos) {
             network.runFor(250 * FormationScenario.MILLIS);
         }
         long settledNanos = network.nowNanos() - scenario.chaosNanos();
-        if (violation == null && !isSettled()) {
+        if (violation == null && !areAllNodesInOneCluster()) {
             violation = "the nodes are not all in one cluster " + settleTimeoutNanos / FormationScenario.SECONDS
                     + " s after the faults ended: " + hosts;
         }
@@ -135,7 +136,7 @@ final class FormationWorld {
                 network.traceHash());
     }
 
-    private boolean isSettled() {
+    private boolean areAllNodesInOneCluster() {
         if (network.nowNanos() < scenario.chaosNanos()) {
             return false;
         }
@@ -165,8 +166,11 @@ final class FormationWorld {
         }
     }
 
-    /** Records that a node performed a protocol step, and schedules its crash if the scenario has one for that step. */
-    void onStep(FormationHost host, FormationScenario.FormationStep step) {
+    /**
+     * Records that a node performed a step of the formation protocol, such as voting. If the scenario calls for a crash
+     * after that step, schedules it.
+     */
+    void recordStepAndTriggerCrash(FormationHost host, FormationScenario.FormationStep step) {
         if (step == FormationScenario.FormationStep.REQUEST_VOTE) {
             voteRequests++;
         }
@@ -174,7 +178,9 @@ final class FormationWorld {
             if (triggeredCrash.step() == step) {
                 triggeredCrashes.remove(triggeredCrash);
                 network.scheduleTimer(
-                        host.name(), 1 + triggeredCrash.delayNanos(), () -> host.crash(triggeredCrash.downtimeNanos()));
+                        host.name(),
+                        1 + triggeredCrash.delayNanos(),
+                        () -> host.crashAndScheduleRestart(triggeredCrash.downtimeNanos()));
                 return;
             }
         }
@@ -182,19 +188,22 @@ final class FormationWorld {
 
     void onClusterFormed(FormationHost founder, long clusterId) {
         formedClusterIds.add(clusterId);
-        if (formedClusterIds.size() == 1 && scenario.founderIsolation().durationNanos() > 0 && isChaosPeriod()) {
-            isolateFounder(founder);
+        if (formedClusterIds.size() == 1
+                && scenario.founderIsolation().durationNanos() > 0
+                && isFaultInjectionActive()) {
+            isolateFounderAndRestartRandomPeers(founder);
         }
     }
 
-    private void isolateFounder(FormationHost founder) {
-        SplittableRandom random = network.random("ambush");
+    private void isolateFounderAndRestartRandomPeers(FormationHost founder) {
+        SplittableRandom random = network.newRandomStream("ambush");
         List<String> others = new ArrayList<>();
         for (FormationHost host : hosts) {
             if (host != founder) {
                 others.add(host.name());
                 if (random.nextDouble() < scenario.founderIsolation().restartFraction()) {
-                    network.scheduleAt(network.nowNanos() + 1, () -> host.crash(300 * FormationScenario.MILLIS));
+                    network.scheduleAt(
+                            network.nowNanos() + 1, () -> host.crashAndScheduleRestart(300 * FormationScenario.MILLIS));
                 }
             }
         }
@@ -202,7 +211,7 @@ final class FormationWorld {
         network.scheduleAt(network.nowNanos() + scenario.founderIsolation().durationNanos(), () -> network.heal(cut));
     }
 
-    void countDissolution() {
+    void countClusterAbandonment() {
         dissolutions++;
     }
 
@@ -210,7 +219,7 @@ final class FormationWorld {
         messagesDelivered++;
     }
 
-    void onNodeStopped(NodeId node) {
+    void recordNodeStopTime(NodeId node) {
         stoppedAtNanos.put(node, network.nowNanos());
     }
 
@@ -223,8 +232,8 @@ final class FormationWorld {
     }
 
     /**
-     * Returns the delay before a node that abandoned its cluster is restarted. With long partitions, the restart waits
-     * for the end of the chaos period.
+     * Returns the random delay before a node that abandoned its cluster is restarted. In scenarios with long network
+     * partitions, the restart is postponed until fault injection has ended.
      */
     long restartDelayNanos(SplittableRandom random) {
         long delayNanos = 500 * FormationScenario.MILLIS + random.nextLong(2 * FormationScenario.SECONDS);
@@ -232,7 +241,7 @@ final class FormationWorld {
         return mustWait ? scenario.chaosNanos() - network.nowNanos() + delayNanos : delayNanos;
     }
 
-    boolean isChaosPeriod() {
+    boolean isFaultInjectionActive() {
         return network.nowNanos() < scenario.chaosNanos();
     }
 

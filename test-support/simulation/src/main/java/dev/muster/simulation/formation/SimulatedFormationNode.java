@@ -74,9 +74,10 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
     }
 
     void start() {
-        execute(protocol.tick(localClockNanos()));
+        executeAndScheduleNextTick(protocol.tick(localClockNanos()));
         world.network().schedulePeriodicTimer(host.name(), HEARTBEAT_INTERVAL_NANOS, now -> sendHeartbeats());
-        world.network().schedulePeriodicTimer(host.name(), FormationScenario.SECONDS, now -> discover());
+        world.network()
+                .schedulePeriodicTimer(host.name(), FormationScenario.SECONDS, now -> simulateContactDiscovery());
     }
 
     /** Stops the node, after which it executes no further outputs. */
@@ -92,7 +93,7 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
         return isStopped ? 0 : clusterId;
     }
 
-    boolean isMember() {
+    boolean isConfirmedMember() {
         return !isStopped && clusterId != 0 && protocol.advertisedState().isMember();
     }
 
@@ -101,24 +102,24 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
         return clockOffsetNanos + (long) (world.network().nowNanos() * clockRate);
     }
 
-    // Contact point discovery
+    // ---- simulated discovery of contact points, which is unreliable while faults are injected
 
-    private void discover() {
+    private void simulateContactDiscovery() {
         SortedSet<ContactPoint> actualContacts = world.scenario().actualContacts();
-        if (!world.isChaosPeriod()) {
+        if (!world.isFaultInjectionActive()) {
             discoveredContacts = actualContacts;
         } else if (world.scenario().settings().source() instanceof ContactSource.Listed) {
             discoveredContacts = random.nextBoolean() ? actualContacts : discoveredContacts;
         } else if (random.nextInt(4) == 0) {
-            discoveredContacts = corruptContacts(actualContacts);
+            discoveredContacts = randomlyDropOrAddContacts(actualContacts);
         } else if (random.nextInt(3) == 0) {
             return;
         }
         knownAddresses.addAll(discoveredContacts);
-        execute(protocol.onContactsDiscovered(localClockNanos(), discoveredContacts));
+        executeAndScheduleNextTick(protocol.onContactsDiscovered(localClockNanos(), discoveredContacts));
     }
 
-    private SortedSet<ContactPoint> corruptContacts(SortedSet<ContactPoint> actualContacts) {
+    private SortedSet<ContactPoint> randomlyDropOrAddContacts(SortedSet<ContactPoint> actualContacts) {
         SortedSet<ContactPoint> corrupted = new TreeSet<>();
         int kind = random.nextInt(5);
         if (kind > 0) {
@@ -134,7 +135,7 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
         return corrupted;
     }
 
-    // Substitute for SWIM
+    // ---- heartbeats that replace SWIM in this simulation
 
     private void sendHeartbeats() {
         long nowNanos = world.network().nowNanos();
@@ -150,9 +151,9 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
         knownAddresses.forEach(contact -> send(contact, frame));
         if (!peerStates.equals(reportedPeers)) {
             reportedPeers = peerStates;
-            execute(protocol.onPeersChanged(localClockNanos(), peerStates));
+            executeAndScheduleNextTick(protocol.onPeersChanged(localClockNanos(), peerStates));
         }
-        gossipMembers();
+        gossipMembersOrRequestJoin();
     }
 
     private void onHeartbeat(FormationFrame.Heartbeat heartbeat) {
@@ -179,9 +180,9 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
                                 world.network().nowNanos())));
     }
 
-    // Substitute for Pekko's membership
+    // ---- simplified joining and gossip that replace Pekko's membership in this simulation
 
-    private void gossipMembers() {
+    private void gossipMembersOrRequestJoin() {
         if (clusterId != 0) {
             world.removeStoppedNodes(members);
             for (NodeId member : members) {
@@ -203,7 +204,7 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
             send(
                     request.from().contactPoint(),
                     new FormationFrame.MemberGossip(self, request.from(), clusterId, new TreeSet<>(members)));
-            world.onStep(host, FormationScenario.FormationStep.ADMIT);
+            world.recordStepAndTriggerCrash(host, FormationScenario.FormationStep.ADMIT);
             onMembersChanged();
         }
     }
@@ -219,14 +220,14 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
         members.add(self);
         world.removeStoppedNodes(members);
         if (isNew) {
-            world.onStep(host, FormationScenario.FormationStep.JOIN);
+            world.recordStepAndTriggerCrash(host, FormationScenario.FormationStep.JOIN);
         }
         onMembersChanged();
     }
 
     private void onMembersChanged() {
         world.checkSingleCluster();
-        execute(protocol.onMembersChanged(localClockNanos(), members));
+        executeAndScheduleNextTick(protocol.onMembersChanged(localClockNanos(), members));
         if (!isStopped
                 && protocol.advertisedState().isMember()
                 && protocol.advertisedState().clusterId() != clusterId) {
@@ -247,11 +248,11 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
                 && CODEC.isFromSameCluster(encoded.bytes().array())) {
             world.countDelivery();
             Packet packet = CODEC.decode(encoded.bytes().array());
-            execute(protocol.receive(localClockNanos(), packet.from(), packet.message()));
+            executeAndScheduleNextTick(protocol.receive(localClockNanos(), packet.from(), packet.message()));
         }
     }
 
-    private void execute(List<FormationOutput> outputs) {
+    private void executeAndScheduleNextTick(List<FormationOutput> outputs) {
         for (FormationOutput output : outputs) {
             if (!isStopped) {
                 output.dispatchTo(this);
@@ -264,7 +265,9 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
             long waitNanos = (long) ((protocol.nextTickNanos() - localClockNanos()) / clockRate);
             timer = world.network()
                     .scheduleTimer(
-                            host.name(), Math.max(1, waitNanos), () -> execute(protocol.tick(localClockNanos())));
+                            host.name(),
+                            Math.max(1, waitNanos),
+                            () -> executeAndScheduleNextTick(protocol.tick(localClockNanos())));
         }
     }
 
@@ -281,13 +284,13 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
                 output.to().contactPoint(),
                 new FormationFrame.FormationPacket(ByteBuffer.wrap(CODEC.encode(new Packet(self, message)))));
         if (message instanceof FormationMessage.VoteRequest) {
-            world.onStep(host, FormationScenario.FormationStep.REQUEST_VOTE);
+            world.recordStepAndTriggerCrash(host, FormationScenario.FormationStep.REQUEST_VOTE);
         } else if (message instanceof FormationMessage.Vote) {
-            world.onStep(host, FormationScenario.FormationStep.VOTE);
+            world.recordStepAndTriggerCrash(host, FormationScenario.FormationStep.VOTE);
         } else if (message instanceof FormationMessage.Invite) {
-            world.onStep(host, FormationScenario.FormationStep.INVITE);
+            world.recordStepAndTriggerCrash(host, FormationScenario.FormationStep.INVITE);
         } else if (message instanceof FormationMessage.Confirm) {
-            world.onStep(host, FormationScenario.FormationStep.CONFIRM);
+            world.recordStepAndTriggerCrash(host, FormationScenario.FormationStep.CONFIRM);
         }
     }
 
@@ -297,7 +300,7 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
         members = new TreeSet<>(List.of(self));
         world.onClusterFormed(host, clusterId);
         world.checkSingleCluster();
-        world.onStep(host, FormationScenario.FormationStep.FORM);
+        world.recordStepAndTriggerCrash(host, FormationScenario.FormationStep.FORM);
         world.network().scheduleTimer(host.name(), FormationScenario.MILLIS, this::onMembersChanged);
     }
 
@@ -314,8 +317,8 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
 
     @Override
     public void dissolve(FormationOutput.Dissolve output) {
-        world.countDissolution();
-        host.crash(world.restartDelayNanos(random));
+        world.countClusterAbandonment();
+        host.crashAndScheduleRestart(world.restartDelayNanos(random));
     }
 
     @Override

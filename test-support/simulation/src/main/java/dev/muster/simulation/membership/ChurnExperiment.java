@@ -20,7 +20,7 @@ final class ChurnExperiment {
 
     static ExperimentReport run(SimOptions options) {
         ExperimentReport report = new ExperimentReport();
-        int nodes = options.nodes() == 0 ? NODES : options.nodes();
+        int nodes = options.nodeCount() == 0 ? NODES : options.nodeCount();
         for (int repetition = 0; repetition < options.seedsOr(3); repetition++) {
             long seed = options.firstSeed() + repetition;
             SwimCluster cluster = measureMassJoin(seed, nodes, report);
@@ -33,12 +33,12 @@ final class ChurnExperiment {
         SwimCluster cluster = new SwimCluster(seed, SwimVariant.MUSTER.settings(), SwimVariant.MUSTER.rules());
         List<String> contacts =
                 IntStream.range(0, 3).mapToObj(SwimCluster::hostName).toList();
-        SplittableRandom random = cluster.network.random("starts");
+        SplittableRandom random = cluster.network.newRandomStream("starts");
         for (int number = 0; number < nodes; number++) {
             String name = SwimCluster.hostName(number);
             cluster.network.scheduleAt(1 + random.nextLong(JOIN_WINDOW_NANOS), () -> {
                 cluster.start(name);
-                cluster.join(name, contacts);
+                cluster.setContactPoints(name, contacts);
             });
         }
         cluster.network.runUntil(JOIN_WINDOW_NANOS);
@@ -47,7 +47,7 @@ final class ChurnExperiment {
                 "churn." + nodes + ".join-seconds",
                 (cluster.network.nowNanos() - JOIN_WINDOW_NANOS) / 1e9,
                 MAX_JOIN_SECONDS);
-        report.require(hasConverged, "seed " + seed + ": all nodes must discover each other within 120 s");
+        report.recordFailureUnless(hasConverged, "seed " + seed + ": all nodes must discover each other within 120 s");
         return cluster;
     }
 
@@ -68,14 +68,14 @@ final class ChurnExperiment {
                 .filter(name -> cluster.node(name).swim.incarnation() > 0)
                 .count();
         report.print("churn." + nodes + ".known-by-a-raised-incarnation", (double) raised);
-        report.require(raised > 0, "some nodes must have refuted a suspicion before the restart");
+        report.recordFailureUnless(raised > 0, "some nodes must have refuted a suspicion before the restart");
         half.forEach(cluster::crash);
         cluster.network.runFor(SwimCluster.SECOND);
         List<String> contacts =
                 IntStream.range(0, 3).mapToObj(SwimCluster::hostName).toList();
         half.forEach(name -> {
             cluster.start(name);
-            cluster.join(name, contacts);
+            cluster.setContactPoints(name, contacts);
         });
         long restartNanos = cluster.network.nowNanos();
         boolean hasConverged = cluster.runUntilConverged(240 * SwimCluster.SECOND);
@@ -83,6 +83,6 @@ final class ChurnExperiment {
                 "churn." + nodes + ".restart-seconds",
                 (cluster.network.nowNanos() - restartNanos) / 1e9,
                 MAX_RESTART_SECONDS);
-        report.require(hasConverged, "all nodes must discover the restarted nodes within 240 s");
+        report.recordFailureUnless(hasConverged, "all nodes must discover the restarted nodes within 240 s");
     }
 }

@@ -4,8 +4,9 @@ import dev.muster.simulation.downing.ClusterLifecycleRun;
 import java.util.stream.LongStream;
 
 /**
- * Runs clusters from their first start, with and without a store. There must be exactly one cluster in the end, and two
- * clusters that share a store must never act at the same time.
+ * Simulates clusters from the start of their first node, with and without a shared database that records the active
+ * cluster. There must be exactly one cluster in the end, and two clusters that share a database must never serve shards
+ * at the same time.
  */
 final class ClusterExperiment {
     private static final int SEEDS = 100;
@@ -18,9 +19,10 @@ final class ClusterExperiment {
             int seeds = options.seedsOr(SEEDS);
             LongStream.range(options.firstSeed(), options.firstSeed() + seeds)
                     .parallel()
-                    .mapToObj(seed -> ClusterLifecycleRun.run(seed, storeMode)
+                    .mapToObj(seed -> ClusterLifecycleRun.runAndFindViolation(seed, storeMode)
                             .map(violation -> "seed " + seed + " with store " + storeMode + ": " + violation))
-                    .forEachOrdered(violation -> violation.ifPresent(message -> report.require(false, message)));
+                    .forEachOrdered(
+                            violation -> violation.ifPresent(message -> report.recordFailureUnless(false, message)));
             report.print(
                     "cluster.runs."
                             + (storeMode == ClusterLifecycleRun.StoreMode.SHARED ? "with-store" : "without-store"),

@@ -14,24 +14,30 @@ enum Experiment {
     LIFEGUARD,
     /** Measures load and dissemination time with 10 to 10,000 nodes. */
     SCALE,
-    /** Cuts single links in one or both directions. */
+    /** Cuts one network link at a time, in one or both directions, and checks that no node is declared unreachable. */
     ONEWAY,
     /** Lets many nodes join at once, and then restart at once. */
     CHURN,
     /** Heals a partition that has lasted an hour. */
     HEAL,
-    /** Lets starting nodes race to form a cluster. */
+    /** Starts nodes concurrently and checks that they form exactly one cluster. */
     FORMATION,
-    /** Makes one node stall and lose messages in a cluster with downing. */
+    /** Makes one node stall and lose messages, and checks that no healthy node is downed as a result. */
     SICK,
-    /** Tries every ordering of a few disturbances in a small cluster with downing. */
+    /** Model-checks downing in a small cluster by trying every ordering of a few faults and membership changes. */
     EXPLORE,
-    /** Runs clusters from their first start, with and without a store. */
+    /**
+     * Simulates clusters from the start of their first node, with and without a shared database, and checks that
+     * exactly one cluster remains.
+     */
     CLUSTER;
 
     private static final Set<Experiment> DOWNING_EXPERIMENTS = EnumSet.of(SICK, EXPLORE, CLUSTER);
 
-    /** Returns the experiment with the given name, and throws if it is not available for {@code subject}. */
+    /**
+     * Returns the experiment with the given name. Throws if there is none for {@code subject}, which is the simulation
+     * chosen on the command line: membership, formation or downing.
+     */
     static Experiment byName(String subject, String name) {
         List<Experiment> candidates = Arrays.stream(values())
                 .filter(experiment -> subject.equals("downing") == DOWNING_EXPERIMENTS.contains(experiment))

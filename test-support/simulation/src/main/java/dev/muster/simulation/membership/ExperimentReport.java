@@ -19,7 +19,8 @@ final class ExperimentReport {
     /** Prints a measurement, and records a failure if it exceeds {@code bound}. */
     ExperimentReport printAndRequireAtMost(String name, double value, double bound) {
         print(name, value);
-        return require(value <= bound, name + " must be at most " + format(bound) + ", was " + format(value));
+        return recordFailureUnless(
+                value <= bound, name + " must be at most " + format(bound) + ", was " + format(value));
     }
 
     /**
@@ -28,14 +29,14 @@ final class ExperimentReport {
      */
     ExperimentReport printAndRequireNear(String name, double value, double target, double tolerance) {
         print(name, value);
-        return require(
+        return recordFailureUnless(
                 Math.abs(value - target) <= tolerance * target,
                 name + " must be within " + format(100 * tolerance) + " % of " + format(target) + ", was "
                         + format(value));
     }
 
     /** Records a failure if the condition is false. */
-    ExperimentReport require(boolean condition, String failureMessage) {
+    ExperimentReport recordFailureUnless(boolean condition, String failureMessage) {
         if (!condition) {
             failures.add(failureMessage);
         }

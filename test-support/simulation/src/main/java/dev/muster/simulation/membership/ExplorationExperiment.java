@@ -4,8 +4,8 @@ import dev.muster.simulation.Explorer;
 import dev.muster.simulation.exploration.Exploration;
 
 /**
- * Explores all predefined scenarios, and checks that two nodes can never act for the same shard. It takes a minute or
- * two.
+ * Runs the model checker on all predefined scenarios, and checks that two nodes can never serve the same shard at the
+ * same time. It takes a minute or two.
  */
 final class ExplorationExperiment {
     private static final int MAX_STATES = 2_000_000;
@@ -21,7 +21,7 @@ final class ExplorationExperiment {
                     : result.violation();
             report.print("explore." + name + ".states", result.states());
             if (!violation.isEmpty()) {
-                report.require(false, name + ": " + violation + " after " + result.schedule());
+                report.recordFailureUnless(false, name + ": " + violation + " after " + result.schedule());
             }
         });
         return report;

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 
 /**
- * Runs races between starting nodes, a thousand by default. Each race must end with exactly one cluster, and two
- * clusters must never exist at the same time.
+ * Runs simulations in which nodes start concurrently and try to form a cluster, a thousand by default. Each must end
+ * with exactly one cluster, and two clusters must never exist at the same time.
  */
 final class FormationExperiment {
     static final int DEFAULT_SEEDS = 1_000;
@@ -21,18 +21,18 @@ final class FormationExperiment {
     }
 
     /**
-     * Runs the races with the given fault plan. Without a plan, each race gets random faults for the duration given in
-     * the options.
+     * Runs the cluster formation simulations with the given fault plan. Without a plan, each gets random faults for the
+     * duration given in the options.
      */
     static ExperimentReport run(SimOptions options, Optional<FaultPlan> plan) {
-        long chaosNanos = options.minutes() == 0
+        long chaosNanos = options.faultPeriodMinutes() == 0
                 ? FormationSimulation.defaultMinChaosNanos()
-                : options.minutes() * 60L * SwimCluster.SECOND;
+                : options.faultPeriodMinutes() * 60L * SwimCluster.SECOND;
         List<FormationRaceResult> results = LongStream.range(0, options.seedsOr(DEFAULT_SEEDS))
                 .map(offset -> options.firstSeed() + offset)
                 .parallel()
-                .mapToObj(seed -> plan.map(faults -> FormationSimulation.run(seed, options.nodes(), faults))
-                        .orElseGet(() -> FormationSimulation.run(seed, options.nodes(), chaosNanos)))
+                .mapToObj(seed -> plan.map(faults -> FormationSimulation.run(seed, options.nodeCount(), faults))
+                        .orElseGet(() -> FormationSimulation.run(seed, options.nodeCount(), chaosNanos)))
                 .toList();
         Percentiles settled = new Percentiles();
         results.forEach(result -> settled.add(result.settledNanos()));
@@ -48,7 +48,7 @@ final class FormationExperiment {
         report.print("formation.settled-seconds.p99", settled.percentileSeconds(99));
         for (FormationRaceResult result : results) {
             if (result.violation() != null) {
-                report.require(
+                report.recordFailureUnless(
                         false,
                         "seed " + result.seed() + ": " + result.violation()
                                 + "; replay with: ./muster sim formation --seeds 1 --seed " + result.seed()

@@ -17,15 +17,15 @@ final class HealExperiment {
 
     static ExperimentReport run(SimOptions options) {
         ExperimentReport report = new ExperimentReport();
-        int nodes = options.nodes() == 0 ? NODES : options.nodes();
+        int nodes = options.nodeCount() == 0 ? NODES : options.nodeCount();
         for (int repetition = 0; repetition < options.seedsOr(3); repetition++) {
             SwimCluster cluster = SwimCluster.createFormed(options.firstSeed() + repetition, nodes, SwimVariant.MUSTER);
-            cluster.invariants.exemptHosts.addAll(cluster.names());
-            List<String> left = cluster.names().subList(0, nodes / 2);
-            List<String> right = cluster.names().subList(nodes / 2, nodes);
+            cluster.invariants.exemptHosts.addAll(cluster.hostNames());
+            List<String> left = cluster.hostNames().subList(0, nodes / 2);
+            List<String> right = cluster.hostNames().subList(nodes / 2, nodes);
             cluster.network.runUntil(5 * SwimCluster.SECOND);
             cluster.network.partition(left, right);
-            double splitSeconds = secondsUntilSplit(cluster, left, right);
+            double splitSeconds = secondsUntilBothSidesDetectPartition(cluster, left, right);
             cluster.network.runFor(HOUR_NANOS);
             cluster.network.heal();
             long healedNanos = cluster.network.nowNanos();
@@ -33,12 +33,13 @@ final class HealExperiment {
             report.printAndRequireAtMost("heal." + nodes + ".split-noticed-seconds", splitSeconds, MAX_SPLIT_SECONDS);
             report.printAndRequireAtMost(
                     "heal." + nodes + ".seconds", (cluster.network.nowNanos() - healedNanos) / 1e9, MAX_HEAL_SECONDS);
-            report.require(hasConverged, "the halves must reunite within 600 s");
+            report.recordFailureUnless(hasConverged, "the halves must reunite within 600 s");
         }
         return report;
     }
 
-    private static double secondsUntilSplit(SwimCluster cluster, List<String> left, List<String> right) {
+    private static double secondsUntilBothSidesDetectPartition(
+            SwimCluster cluster, List<String> left, List<String> right) {
         long cutNanos = cluster.network.nowNanos();
         while (!allSeeUnreachable(cluster, left, right) || !allSeeUnreachable(cluster, right, left)) {
             if (cluster.network.nowNanos() - cutNanos > 600 * SwimCluster.SECOND) {

@@ -19,9 +19,9 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * Repeats the experiments of the Lifeguard paper (section V) in virtual time. Some of 128 nodes block before they send
- * and after they receive. An additional scenario, which is not in the paper, has nodes that run only in short time
- * slices. Faults start after 15 s, and a run ends at 120 s.
+ * Repeats the experiments of the Lifeguard paper (section V) in virtual time. Some of 128 nodes temporarily hang when
+ * they send or receive a message. An additional scenario, which is not in the paper, has CPU-starved nodes that run
+ * only in short time slices. Faults start after 15 s, and a run ends at 120 s.
  */
 final class LifeguardExperiment {
     static final int NODES = 128;
@@ -38,9 +38,9 @@ final class LifeguardExperiment {
     /**
      * The measurements of one or more runs.
      *
-     * @param firstDetection the times from blocking a node until the first node declared it unreachable
-     * @param fullDissemination the times from blocking a node until the last healthy node declared it unreachable
-     * @param counts the counters, by name
+     * @param firstDetection the times from making a node hang until the first node declared it unreachable
+     * @param fullDissemination the times from making a node hang until the last healthy node declared it unreachable
+     * @param counts the counters, such as packets sent and false positives, by name
      */
     record Measurements(Percentiles firstDetection, Percentiles fullDissemination, Map<String, Double> counts) {
         static Measurements empty() {
@@ -53,7 +53,7 @@ final class LifeguardExperiment {
             other.counts.forEach((name, value) -> counts.merge(name, value, Double::sum));
         }
 
-        double perNodeSecond(String name) {
+        double ratePerNodePerSecond(String name) {
             return count(name) / count("node-seconds");
         }
 
@@ -63,8 +63,8 @@ final class LifeguardExperiment {
     }
 
     /**
-     * Runs all three scenarios for all three protocol variants. {@code --seeds} sets the repetitions of the threshold
-     * and slow scenarios.
+     * Compares plain SWIM, Lifeguard and Muster in three scenarios: nodes that hang once, nodes that hang repeatedly,
+     * and CPU-starved nodes. {@code --seeds} sets how often the first and the last are repeated.
      */
     static ExperimentReport run(SimOptions options) {
         ExperimentReport report = new ExperimentReport();
@@ -73,7 +73,7 @@ final class LifeguardExperiment {
         Map<SwimVariant, Measurements> slows = new EnumMap<>(SwimVariant.class);
         for (SwimVariant variant : SwimVariant.values()) {
             String name = "lifeguard." + variant.name().toLowerCase(Locale.ROOT);
-            thresholds.put(variant, runThresholdScenario(variant, options.firstSeed(), options.seedsOr(3)));
+            thresholds.put(variant, measureWithNodesHangingOnce(variant, options.firstSeed(), options.seedsOr(3)));
             printDetectionTimes(
                     report,
                     name + ".first-seconds",
@@ -82,10 +82,10 @@ final class LifeguardExperiment {
                     report,
                     name + ".full-seconds",
                     measurementsOf(thresholds, variant).fullDissemination());
-            intervals.put(variant, runIntervalScenario(variant, options.firstSeed(), 1));
-            printLoad(report, name + ".interval", measurementsOf(intervals, variant));
-            slows.put(variant, runSlowScenario(variant, options.firstSeed(), options.seedsOr(3)));
-            printLoad(report, name + ".slow", measurementsOf(slows, variant));
+            intervals.put(variant, measureWithNodesHangingRepeatedly(variant, options.firstSeed(), 1));
+            printFalsePositivesAndTraffic(report, name + ".interval", measurementsOf(intervals, variant));
+            slows.put(variant, measureWithCpuStarvedNodes(variant, options.firstSeed(), options.seedsOr(3)));
+            printFalsePositivesAndTraffic(report, name + ".slow", measurementsOf(slows, variant));
         }
         checkTargets(report, thresholds, intervals, slows);
         return report;
@@ -98,12 +98,12 @@ final class LifeguardExperiment {
         report.print(name + ".p999", seconds.percentileSeconds(99.9));
     }
 
-    private static void printLoad(ExperimentReport report, String name, Measurements measurements) {
+    private static void printFalsePositivesAndTraffic(ExperimentReport report, String name, Measurements measurements) {
         report.print(name + ".runs", measurements.count("runs"));
         report.print(name + ".false-alarms", measurements.count("false-alarms"));
         report.print(name + ".false-alarms-at-healthy", measurements.count("false-alarms-at-healthy"));
-        report.print(name + ".packets-per-node-second", measurements.perNodeSecond("packets"));
-        report.print(name + ".bytes-per-node-second", measurements.perNodeSecond("bytes"));
+        report.print(name + ".packets-per-node-second", measurements.ratePerNodePerSecond("packets"));
+        report.print(name + ".bytes-per-node-second", measurements.ratePerNodePerSecond("bytes"));
     }
 
     /**
@@ -117,8 +117,8 @@ final class LifeguardExperiment {
             Map<SwimVariant, Measurements> slows) {
         Measurements swim = measurementsOf(thresholds, SwimVariant.SWIM);
         Measurements muster = measurementsOf(thresholds, SwimVariant.MUSTER);
-        double swimLoad = measurementsOf(intervals, SwimVariant.SWIM).perNodeSecond("packets");
-        double musterLoad = measurementsOf(intervals, SwimVariant.MUSTER).perNodeSecond("packets");
+        double swimLoad = measurementsOf(intervals, SwimVariant.SWIM).ratePerNodePerSecond("packets");
+        double musterLoad = measurementsOf(intervals, SwimVariant.MUSTER).ratePerNodePerSecond("packets");
         double musterSlow = measurementsOf(slows, SwimVariant.MUSTER).count("false-alarms");
         report.printAndRequireNear(
                 "lifeguard.target.swim-first-median", swim.firstDetection().percentileSeconds(50), 12.44, 0.05);
@@ -134,14 +134,14 @@ final class LifeguardExperiment {
                 measurementsOf(intervals, SwimVariant.MUSTER).count("false-alarms-at-healthy"),
                 0);
         double blocks = muster.count("blocks");
-        report.require(
+        report.recordFailureUnless(
                 muster.firstDetection().count() == blocks
                         && muster.fullDissemination().count() == blocks,
                 "each of the " + blocks
                         + " blocked nodes must be detected by all healthy nodes, but the numbers of first and "
                         + "full detections were " + muster.firstDetection().count() + " and "
                         + muster.fullDissemination().count());
-        report.require(
+        report.recordFailureUnless(
                 measurementsOf(slows, SwimVariant.SWIM).count("false-alarms") > 0,
                 "plain SWIM must produce false positives in the slow scenario");
         report.printAndRequireAtMost(
@@ -159,21 +159,28 @@ final class LifeguardExperiment {
         return Objects.requireNonNull(allMeasurements.get(variant));
     }
 
-    /** Blocks nodes once, for long enough that they must be detected. */
-    static Measurements runThresholdScenario(SwimVariant variant, long seed, int repetitions) {
+    /**
+     * Measures detection time by making some nodes hang once, for long enough that the others must declare them
+     * unreachable. This is the paper's Threshold experiment.
+     */
+    static Measurements measureWithNodesHangingOnce(SwimVariant variant, long seed, int repetitions) {
         return sum(IntStream.range(0, repetitions * BLOCKED_NODE_COUNTS.length * LONG_PAUSES_MILLIS.length)
                 .parallel()
                 .mapToObj(run -> {
                     int faultyNodes = BLOCKED_NODE_COUNTS[run % BLOCKED_NODE_COUNTS.length];
                     long pause = LONG_PAUSES_MILLIS[run / BLOCKED_NODE_COUNTS.length % LONG_PAUSES_MILLIS.length];
                     return new LifeguardRun(variant, seed + run, faultyNodes)
-                            .runWithBlockedNodes(pause * SwimCluster.MILLISECOND, END_NANOS);
+                            .runWithHangingNodes(pause * SwimCluster.MILLISECOND, END_NANOS);
                 })
                 .toList());
     }
 
-    /** Blocks nodes repeatedly. One repetition consists of 432 runs. */
-    static Measurements runIntervalScenario(SwimVariant variant, long seed, int repetitions) {
+    /**
+     * Measures false positives and network load while some nodes repeatedly hang and resume. Each repetition runs one
+     * simulation for every combination of the number of hanging nodes, the length of a hang, and the time between
+     * hangs. This is the paper's Interval experiment.
+     */
+    static Measurements measureWithNodesHangingRepeatedly(SwimVariant variant, long seed, int repetitions) {
         int grid = BLOCKED_NODE_COUNTS.length * PAUSES_MILLIS.length * INTERVALS_MILLIS.length;
         return sum(IntStream.range(0, repetitions * grid)
                 .parallel()
@@ -183,16 +190,16 @@ final class LifeguardExperiment {
                     long interval = INTERVALS_MILLIS[
                             run / BLOCKED_NODE_COUNTS.length / PAUSES_MILLIS.length % INTERVALS_MILLIS.length];
                     return new LifeguardRun(variant, seed + run, faultyNodes)
-                            .runWithBlockedNodes(pause * SwimCluster.MILLISECOND, interval * SwimCluster.MILLISECOND);
+                            .runWithHangingNodes(pause * SwimCluster.MILLISECOND, interval * SwimCluster.MILLISECOND);
                 })
                 .toList());
     }
 
     /**
-     * Slows nodes down for 105 s, so that they run for 10 ms after each gap of 200 to 2000 ms and need 2 ms per
-     * message.
+     * Measures false positives while some nodes are starved of CPU for 105 s. They run for 10 ms after each gap of 200
+     * to 2000 ms, and need 2 ms per message.
      */
-    static Measurements runSlowScenario(SwimVariant variant, long seed, int repetitions) {
+    static Measurements measureWithCpuStarvedNodes(SwimVariant variant, long seed, int repetitions) {
         return sum(IntStream.range(0, repetitions * SLOW_NODE_COUNTS.length)
                 .parallel()
                 .mapToObj(run -> new LifeguardRun(variant, seed + run, SLOW_NODE_COUNTS[run % SLOW_NODE_COUNTS.length])
@@ -216,7 +223,7 @@ final class LifeguardExperiment {
 
         LifeguardRun(SwimVariant variant, long seed, int faultyNodeCount) {
             this.cluster = SwimCluster.createFormed(seed, NODES, variant);
-            List<String> names = new ArrayList<>(cluster.names());
+            List<String> names = new ArrayList<>(cluster.hostNames());
             Collections.shuffle(names, new Random(seed));
             faultyNodes.addAll(names.subList(0, faultyNodeCount));
             cluster.invariants.exemptHosts.addAll(faultyNodes);
@@ -224,19 +231,19 @@ final class LifeguardExperiment {
                 if (after.status() == Status.UNREACHABLE
                         && before.map(previous -> previous.status() != Status.UNREACHABLE)
                                 .orElse(true)) {
-                    onDeclaredUnreachable(observer, after.node());
+                    recordDetectionTime(observer, after.node());
                 }
             });
         }
 
-        Measurements runWithBlockedNodes(long pauseNanos, long intervalNanos) {
-            faultyNodes.forEach(
-                    name -> cluster.network.scheduleAt(WARMUP_NANOS, () -> block(name, pauseNanos, intervalNanos)));
+        Measurements runWithHangingNodes(long pauseNanos, long intervalNanos) {
+            faultyNodes.forEach(name -> cluster.network.scheduleAt(
+                    WARMUP_NANOS, () -> hangNodeRepeatedly(name, pauseNanos, intervalNanos)));
             cluster.network.runUntil(END_NANOS);
-            return collectCounts();
+            return collectTrafficAndFalsePositiveCounts();
         }
 
-        private void block(String name, long pauseNanos, long intervalNanos) {
+        private void hangNodeRepeatedly(String name, long pauseNanos, long intervalNanos) {
             NodeId node = cluster.node(name).id;
             blockedAt.put(node, cluster.network.nowNanos());
             blocks++;
@@ -247,7 +254,8 @@ final class LifeguardExperiment {
                 blockedAt.remove(node);
                 cluster.network.resume(name);
             });
-            cluster.network.scheduleAt(resumeNanos + intervalNanos, () -> block(name, pauseNanos, intervalNanos));
+            cluster.network.scheduleAt(
+                    resumeNanos + intervalNanos, () -> hangNodeRepeatedly(name, pauseNanos, intervalNanos));
         }
 
         Measurements runWithSlowNodes() {
@@ -261,10 +269,10 @@ final class LifeguardExperiment {
             faultyNodes.forEach(
                     name -> cluster.network.scheduleAt(WARMUP_NANOS, () -> cluster.network.slowDown(name, slowness)));
             cluster.network.runUntil(END_NANOS);
-            return collectCounts();
+            return collectTrafficAndFalsePositiveCounts();
         }
 
-        private void onDeclaredUnreachable(SwimNode observer, NodeId node) {
+        private void recordDetectionTime(SwimNode observer, NodeId node) {
             Long since = blockedAt.get(node);
             if (since == null) {
                 return;
@@ -283,12 +291,12 @@ final class LifeguardExperiment {
             }
         }
 
-        private Measurements collectCounts() {
+        private Measurements collectTrafficAndFalsePositiveCounts() {
             double nodeSeconds = NODES * (END_NANOS / (double) SwimCluster.SECOND);
-            long packets = cluster.nodes().stream()
+            long packets = cluster.latestNodePerHost().stream()
                     .mapToLong(node -> node.packetsSent + node.exchangePacketsSent)
                     .sum();
-            long bytes = cluster.nodes().stream()
+            long bytes = cluster.latestNodePerHost().stream()
                     .mapToLong(node -> node.bytesSent + node.exchangeBytesSent)
                     .sum();
             long atHealthy = cluster.invariants.falsePositives.stream()

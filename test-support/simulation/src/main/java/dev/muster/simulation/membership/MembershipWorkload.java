@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
  * metadata, and are introduced to each other. The times depend only on the seed, not on the faults.
  */
 final class MembershipWorkload {
-    /** The time after the last action within which all nodes have been notified of it. */
+    /** The maximum time that a generated membership change, such as a removal, takes to reach all nodes. */
     static final long MAX_PROPAGATION_NANOS = 10 * SwimCluster.SECOND;
 
     private static final long MAX_DELAY_NANOS = 3 * SwimCluster.SECOND;
@@ -29,15 +29,18 @@ final class MembershipWorkload {
     MembershipWorkload(SwimCluster cluster, List<String> hostsAllowedToLeave) {
         this.cluster = cluster;
         this.hostsAllowedToLeave = hostsAllowedToLeave;
-        this.random = cluster.network.random("workload");
+        this.random = cluster.network.newRandomStream("workload");
     }
 
-    /** Schedules random actions between the two times. The nodes must exist by {@code beginNanos}. */
-    void schedule(long beginNanos, long endNanos) {
+    /**
+     * Schedules random metadata updates, joins, leaves and removals between the two times. The nodes must exist by
+     * {@code beginNanos}.
+     */
+    void scheduleRandomMembershipChanges(long beginNanos, long endNanos) {
         List<Runnable> actions = List.of(
                 this::updateRandomMetadata,
                 this::updateRandomMetadata,
-                this::introduceRandomNode,
+                this::addRandomMemberToRandomNode,
                 this::removeRandomNode,
                 this::makeRandomNodeLeave);
         double perKind = 3 * random.nextDouble();
@@ -50,7 +53,7 @@ final class MembershipWorkload {
     }
 
     private SwimNode pickRandomNode() {
-        List<SwimNode> nodes = cluster.nodes();
+        List<SwimNode> nodes = cluster.latestNodePerHost();
         SwimNode node = nodes.get(random.nextInt(nodes.size()));
         everSeen.add(node.id);
         return node;
@@ -61,18 +64,27 @@ final class MembershipWorkload {
         byte[] metadata = new byte[random.nextInt(MAX_METADATA_BYTES)];
         random.nextBytes(metadata);
         if (node.isRunning) {
-            scheduleOnNode(node, 0, () -> node.execute(node.swim.setMetadata(cluster.network.nowNanos(), metadata)));
+            scheduleOnNode(
+                    node,
+                    0,
+                    () -> node.executeAndScheduleNextTick(node.swim.setMetadata(cluster.network.nowNanos(), metadata)));
         }
     }
 
-    /** Introduces a node to another one, which may have terminated by now. */
-    private void introduceRandomNode() {
+    /**
+     * Adds a random node, which may have terminated by now, to the SWIM member list of another random node, as the
+     * cluster does when it admits a member.
+     */
+    private void addRandomMemberToRandomNode() {
         SwimNode node = pickRandomNode();
         pickRandomNode();
         NodeId introduced = everSeen.get(random.nextInt(everSeen.size()));
         if (node.isRunning) {
             scheduleOnNode(
-                    node, 0, () -> node.execute(node.swim.addClusterMember(cluster.network.nowNanos(), introduced)));
+                    node,
+                    0,
+                    () -> node.executeAndScheduleNextTick(
+                            node.swim.addClusterMember(cluster.network.nowNanos(), introduced)));
         }
     }
 
@@ -83,7 +95,7 @@ final class MembershipWorkload {
     private void removeRandomNode() {
         SwimNode removed = pickRandomNode();
         cluster.invariants.markRemoved(removed.id);
-        removeEverywhere(removed);
+        scheduleRemovalOnAllOtherNodes(removed);
     }
 
     private void makeRandomNodeLeave() {
@@ -95,29 +107,30 @@ final class MembershipWorkload {
             return;
         }
         cluster.invariants.markRemoved(leaver.id);
-        scheduleOnNode(leaver, 0, () -> leaver.execute(leaver.swim.leave(cluster.network.nowNanos())));
-        scheduleOnNode(leaver, SwimCluster.SECOND, () -> removeEverywhere(leaver));
+        scheduleOnNode(
+                leaver, 0, () -> leaver.executeAndScheduleNextTick(leaver.swim.leave(cluster.network.nowNanos())));
+        scheduleOnNode(leaver, SwimCluster.SECOND, () -> scheduleRemovalOnAllOtherNodes(leaver));
         scheduleOnNode(leaver, 2 * SwimCluster.SECOND, () -> {
-            leaver.execute(leaver.swim.remove(cluster.network.nowNanos(), leaver.id));
+            leaver.executeAndScheduleNextTick(leaver.swim.remove(cluster.network.nowNanos(), leaver.id));
             scheduleOnNode(leaver, SwimCluster.SECOND, () -> cluster.crash(leaver.name));
         });
     }
 
-    private void removeEverywhere(SwimNode removed) {
+    private void scheduleRemovalOnAllOtherNodes(SwimNode removed) {
         for (SwimNode other : cluster.runningNodes()) {
             if (!other.name.equals(removed.name)) {
-                scheduleOnNode(other, random.nextLong(MAX_DELAY_NANOS), () -> removeAt(other, removed));
+                scheduleOnNode(other, random.nextLong(MAX_DELAY_NANOS), () -> removeFromMemberListOf(other, removed));
             }
         }
     }
 
     /**
-     * Applies a removal on one node, unless that node has itself been removed. Two nodes that removed each other would
-     * be two clusters.
+     * Removes {@code removed} from the member list of {@code node}, unless {@code node} has itself been removed from
+     * the cluster. Two nodes that removed each other would form two clusters.
      */
-    private void removeAt(SwimNode node, SwimNode removed) {
+    private void removeFromMemberListOf(SwimNode node, SwimNode removed) {
         if (!cluster.invariants.isRemoved(node.id)) {
-            node.execute(node.swim.remove(cluster.network.nowNanos(), removed.id));
+            node.executeAndScheduleNextTick(node.swim.remove(cluster.network.nowNanos(), removed.id));
         }
     }
 

@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 final class MildFaults {
     static final double MAX_LOSS = 0.1;
     /**
-     * The four hops of an indirect probe must fit between the direct probe's timeout and the end of the protocol
-     * period.
+     * The longest message delay that SWIM must tolerate without false positives. The four hops of an indirect probe
+     * must fit between the direct probe's timeout and the end of the protocol period.
      */
     static final long MAX_DELAY_NANOS = 100 * SwimCluster.MILLISECOND;
 
@@ -37,17 +37,18 @@ final class MildFaults {
     private MildFaults() {}
 
     /**
-     * Returns whether all faults of the plan are mild, individually and in combination, in a cluster of the given size.
+     * Returns whether SWIM must tolerate all faults of the plan, individually and in combination, without declaring a
+     * healthy node unreachable in a cluster of the given size.
      */
-    static boolean isMildPlan(FaultPlan plan, int nodeCount) {
+    static boolean mustCauseNoFalsePositives(FaultPlan plan, int nodeCount) {
         List<Fault> faults = plan.faults();
-        return faults.stream().allMatch(MildFaults::isMild)
+        return faults.stream().allMatch(MildFaults::isToleratedWithoutFalsePositives)
                 && IntStream.range(0, faults.size())
                         .filter(index -> isSingleLinkCut(faults.get(index)))
-                        .allMatch(index -> leavesIndirectPath(index, faults, nodeCount));
+                        .allMatch(index -> cutLeavesIndirectProbePath(index, faults, nodeCount));
     }
 
-    private static boolean isMild(Fault fault) {
+    private static boolean isToleratedWithoutFalsePositives(Fault fault) {
         Effect effect = fault.effect();
         return switch (effect.kind()) {
             case CRASH, RESTART, PAUSE, BLOCK, DUPLICATION, REPLAY -> true;
@@ -75,7 +76,7 @@ final class MildFaults {
      * Returns whether the cut at {@code index} overlaps no other cut and leaves at least three healthy nodes: its two
      * ends and a helper for indirect probes.
      */
-    private static boolean leavesIndirectPath(int index, List<Fault> faults, int nodeCount) {
+    private static boolean cutLeavesIndirectProbePath(int index, List<Fault> faults, int nodeCount) {
         Fault cut = faults.get(index);
         int faultyNodes = 0;
         for (int at = 0; at < faults.size(); at++) {
@@ -94,8 +95,8 @@ final class MildFaults {
     }
 
     /**
-     * Generates a random plan of mild faults. A fault is skipped if it would not be mild in combination with the
-     * others.
+     * Generates a random plan of faults that SWIM must tolerate without declaring a healthy node unreachable. A fault
+     * is skipped if it would exceed that limit in combination with the others.
      */
     static FaultPlan randomPlan(long seed, List<String> names, long durationNanos) {
         SplittableRandom random = new SplittableRandom(seed);
@@ -106,7 +107,7 @@ final class MildFaults {
                 if (random.nextDouble() < 0.6 * density) {
                     List<Fault> extended = new ArrayList<>(faults);
                     extended.add(randomFault(random, kind, names, durationNanos));
-                    if (isMildPlan(new FaultPlan(extended), names.size())) {
+                    if (mustCauseNoFalsePositives(new FaultPlan(extended), names.size())) {
                         faults = extended;
                     }
                 }

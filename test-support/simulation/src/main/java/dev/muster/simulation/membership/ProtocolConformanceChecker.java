@@ -23,7 +23,10 @@ import java.util.Set;
  * experiments.
  */
 final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserver {
-    /** With fewer helpers for indirect probes, a node cannot tell a failed target from its own isolation. */
+    /**
+     * The minimum number of peers that a node needs for indirect probes. With fewer, it cannot distinguish a failed
+     * target from its own isolation.
+     */
     private static final int MIN_HELPERS = 2;
 
     private static final int PING_HISTORY_SIZE = 16;
@@ -35,24 +38,33 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
     private final Map<SwimNode, NodeHistory> histories = new HashMap<>();
     private final Set<List<Object>> accusations = new HashSet<>();
     private final Set<List<Object>> unreachableVerdicts = new HashSet<>();
-    /** True while the network has no faults. A node whose helpers reply must then not worsen its local health. */
+    /**
+     * True while the network has no faults. A failed probe must then not worsen the prober's Lifeguard local health
+     * score, as long as it has enough peers for indirect probes.
+     */
     boolean isNetworkHealthy;
 
-    /** The observations about one node. */
+    /**
+     * What the checker has recorded about one node: the updates and pings that it sent, and the suspicions that it
+     * holds.
+     */
     private static final class NodeHistory {
         final Map<MemberState, Integer> transmissions = new HashMap<>();
         final Map<NodeId, Deque<Long>> pingTimesNanos = new HashMap<>();
         final Map<NodeId, ObservedSuspicion> suspicions = new HashMap<>();
         /**
-         * The other nodes that are alive or suspect. Updated after each change, because one input can cause several
-         * changes.
+         * The other nodes that this node sees as alive or suspect. It is updated after each member state change,
+         * because one message or tick can cause several.
          */
         final Set<NodeId> reachable = new HashSet<>();
 
         final List<NodeId> probed = new ArrayList<>();
         long lastReceivedNanos;
         long verdicts;
-        /** A lower bound on the number of reachable nodes at the time of the node's last input. */
+        /**
+         * A lower bound on the number of peers that this node saw as reachable when it handled its last message or
+         * tick.
+         */
         int minReachableOthers;
 
         int currentReachableOthers;
@@ -78,19 +90,19 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
         this.maxNodes = maxNodes;
     }
 
-    private NodeHistory historyOf(SwimNode node) {
+    private NodeHistory getOrCreateHistory(SwimNode node) {
         return histories.computeIfAbsent(node, unknown -> new NodeHistory());
     }
 
-    void onPacketReceived(SwimNode node) {
-        historyOf(node).lastReceivedNanos = cluster.network.nowNanos();
+    void recordPacketReceiveTime(SwimNode node) {
+        getOrCreateHistory(node).lastReceivedNanos = cluster.network.nowNanos();
     }
 
     // ---- sent packets
 
-    void onPacketSent(SwimNode from, NodeId to, Packet packet) {
-        NodeHistory history = historyOf(from);
-        NodeId target = targetOf(packet.message());
+    void checkAndRecordSentPacket(SwimNode from, NodeId to, Packet packet) {
+        NodeHistory history = getOrCreateHistory(from);
+        NodeId target = indirectProbeTargetOrPlaceholder(packet.message());
         for (MemberState state : packet.gossip()) {
             if (!state.status().isFinal() && !isAlwaysPiggybacked(state.node(), from.id, to, target)) {
                 checkRetransmitLimit(from, history, state);
@@ -107,7 +119,7 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
         }
     }
 
-    private static NodeId targetOf(SwimMessage message) {
+    private static NodeId indirectProbeTargetOrPlaceholder(SwimMessage message) {
         if (message instanceof SwimMessage.IndirectPing ping) {
             return ping.target();
         }
@@ -149,8 +161,8 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
 
     @Override
     public void onMemberChanged(SwimNode observer, Optional<MemberState> before, MemberState after) {
-        NodeHistory history = historyOf(observer);
-        updateReachableCount(observer, history);
+        NodeHistory history = getOrCreateHistory(observer);
+        updateReachablePeerLowerBound(observer, history);
         boolean isReachable = after.status() == Status.ALIVE || after.status() == Status.SUSPECT;
         if (isReachable && !after.node().equals(observer.id)) {
             history.reachable.add(after.node());
@@ -158,13 +170,13 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
             history.reachable.remove(after.node());
         }
         if (after.status() == Status.SUSPECT) {
-            onSuspected(observer, history, before, after);
+            checkAndRecordSuspicion(observer, history, before, after);
         } else if (after.status() == Status.UNREACHABLE) {
             boolean isNew = before.map(previous ->
                             previous.status() != Status.UNREACHABLE || previous.incarnation() != after.incarnation())
                     .orElse(true);
             if (isNew) {
-                checkUnreachableVerdict(observer, history, after);
+                checkUnreachableStatusIsJustified(observer, history, after);
             }
         }
         if (after.status() != Status.SUSPECT) {
@@ -173,10 +185,10 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
     }
 
     /**
-     * Updates the lower bound on the number of reachable nodes. The exact number before an input is unknown, because
-     * changes are observed only after the whole input has been processed.
+     * Updates the lower bound on the number of peers that the node sees as reachable. The exact number at the time of a
+     * change is unknown, because changes are reported only after a whole message or tick has been processed.
      */
-    private void updateReachableCount(SwimNode observer, NodeHistory history) {
+    private void updateReachablePeerLowerBound(SwimNode observer, NodeHistory history) {
         int now = observer.swim.reachableCount();
         boolean isSameInstant = history.changedNanos == cluster.network.nowNanos();
         history.minReachableOthers = isSameInstant
@@ -186,7 +198,8 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
         history.changedNanos = cluster.network.nowNanos();
     }
 
-    private void onSuspected(SwimNode observer, NodeHistory history, Optional<MemberState> before, MemberState after) {
+    private void checkAndRecordSuspicion(
+            SwimNode observer, NodeHistory history, Optional<MemberState> before, MemberState after) {
         long own = observer.id.uid();
         for (long suspectingUid : after.suspectingNodes().uids()) {
             List<Object> accusation = List.of(suspectingUid, after.node(), after.incarnation());
@@ -220,8 +233,9 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
     }
 
     /**
-     * Checks that a node does not suspect another if it has received nothing at all since its ping, and that it does
-     * not worsen its local health while the network is healthy.
+     * Checks a new suspicion by a node that has enough peers for indirect probes. The node must have received some
+     * packet since its ping, because it might otherwise be the isolated one. While the network has no faults, its
+     * Lifeguard local health score must also still be 0.
      */
     private void checkSuspicionIsJustified(SwimNode observer, NodeHistory history, MemberState after) {
         long asked = findProbeStartNanos(history, after.node());
@@ -237,8 +251,8 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
     }
 
     /**
-     * Returns the send time of the ping whose probe has just ended. A probe takes one to nine protocol periods,
-     * depending on local health.
+     * Returns when the node sent the ping that started its just-failed probe of {@code target}. A probe takes one to
+     * nine protocol periods, depending on the node's Lifeguard local health score.
      */
     private long findProbeStartNanos(NodeHistory history, NodeId target) {
         long now = cluster.network.nowNanos();
@@ -250,10 +264,10 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
     }
 
     /**
-     * Checks that some node actually reached this verdict, and that a node's own verdict comes no earlier than
-     * Lifeguard's suspicion timeout.
+     * Checks a member's change to unreachable. If the observer learned of it by gossip, some node must have declared
+     * it. If the observer declared it itself, Lifeguard's suspicion timeout must have elapsed.
      */
-    private void checkUnreachableVerdict(SwimNode observer, NodeHistory history, MemberState after) {
+    private void checkUnreachableStatusIsJustified(SwimNode observer, NodeHistory history, MemberState after) {
         List<Object> verdict = List.of(after.node(), after.incarnation());
         boolean isOwn = observer.swim.count(SwimCounter.CONVICTIONS) > history.verdicts;
         if (!isOwn) {
@@ -291,32 +305,35 @@ final class ProtocolConformanceChecker implements SwimCluster.MemberStateObserve
 
     // ---- probe order
 
-    /** Discards the recorded probes. */
-    void resetProbeOrder() {
+    /**
+     * Clears the recorded sequence of probe targets of every node, so that the next check of the probe order covers
+     * only later probes.
+     */
+    void clearRecordedProbeTargets() {
         histories.values().forEach(history -> history.probed.clear());
     }
 
     /**
-     * Checks the probes since {@link #resetProbeOrder}, in a cluster without faults whose nodes are all alive. With m
-     * other nodes, two probes of the same target must be at most {@code 2m - 1} probes apart, and at least one node
-     * must reshuffle its order (SWIM section 4.3).
+     * Checks the probes since {@link #clearRecordedProbeTargets}, in a cluster without faults whose nodes are all
+     * alive. With m other nodes, two probes of the same target must be at most {@code 2m - 1} probes apart, and at
+     * least one node must reshuffle its order (SWIM section 4.3).
      */
-    void checkProbeOrder(List<SwimNode> nodes) {
+    void checkProbeOrderIsFairAndShuffled(List<SwimNode> nodes) {
         int others = nodes.size() - 1;
         Set<NodeId> alive = new HashSet<>();
         nodes.forEach(node -> alive.add(node.id));
         boolean allRepeat = others >= 3;
         for (SwimNode node : nodes) {
-            List<NodeId> probed = new ArrayList<>(historyOf(node).probed);
+            List<NodeId> probed = new ArrayList<>(getOrCreateHistory(node).probed);
             probed.removeIf(target -> !alive.contains(target));
-            checkProbeGaps(node, probed, others);
+            checkEachPeerIsProbedOftenEnough(node, probed, others);
             allRepeat &= repeatsSameOrder(probed, others);
         }
         boolean isOneOrder = allRepeat;
         SwimInvariants.require(!isOneOrder, () -> "every node repeats the same probe order in every round");
     }
 
-    private static void checkProbeGaps(SwimNode node, List<NodeId> probed, int others) {
+    private static void checkEachPeerIsProbedOftenEnough(SwimNode node, List<NodeId> probed, int others) {
         Map<NodeId, Integer> last = new HashMap<>();
         for (int at = 0; at < probed.size(); at++) {
             NodeId target = probed.get(at);

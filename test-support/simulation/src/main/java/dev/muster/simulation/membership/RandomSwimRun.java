@@ -64,7 +64,7 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
             CoverageCounters coverage,
             Optional<String> violation) {
         /** Returns the parameters that replay this run, apart from the fault plan. */
-        String describe() {
+        String describeReplayParameters() {
             return "seed " + seed + ", " + nodes + " nodes, " + minutes + " minutes";
         }
     }
@@ -99,7 +99,7 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
         this.plan = givenPlan
                 .map(other -> FaultPlanExecutor.requireSupported(other.requireNames(names)))
                 .orElse(randomPlan);
-        this.isMild = MildFaults.isMildPlan(plan, nodeCount);
+        this.isMild = MildFaults.mustCauseNoFalsePositives(plan, nodeCount);
         int contactCount = random.nextBoolean() ? Math.min(nodeCount, 8) : Math.min(nodeCount, 2);
         this.contacts = names.subList(0, contactCount);
         this.cluster = random.nextBoolean()
@@ -119,7 +119,8 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
     }
 
     /**
-     * Runs all phases, or until the first violation.
+     * Runs the simulation: faults, convergence, and then the crash and restart of one node. Stops at the first violated
+     * invariant.
      *
      * @param nodes at least 2, or 0 for a random number
      * @param minutes the length of the fault period, at least 1
@@ -154,7 +155,7 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
     }
 
     /** Returns the smallest fault plan found with which the failed run still violates an invariant. */
-    static Shrinking.Result shrink(Result failed, int maxAttempts) {
+    static Shrinking.Result minimizeFailingFaultPlan(Result failed, int maxAttempts) {
         return Shrinking.of(
                 failed.plan(),
                 plan -> run(failed.seed(), failed.nodes(), failed.minutes(), Optional.of(plan))
@@ -166,14 +167,14 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
     private Result execute() {
         Optional<String> violation = Optional.empty();
         try {
-            runPhases();
+            runFaultRecoveryAndCrashPhases();
         } catch (InvariantViolationException exception) {
-            violation = Optional.of(timePrefix() + exception.getMessage());
+            violation = Optional.of(formatVirtualTimePrefix() + exception.getMessage());
         } catch (RuntimeException | AssertionError failure) {
-            violation = Optional.of(timePrefix() + "unexpected exception: " + failure);
+            violation = Optional.of(formatVirtualTimePrefix() + "unexpected exception: " + failure);
         }
         CoverageCounters coverage = CoverageCounters.of(SwimCluster.COVERAGE_EVENTS);
-        cluster.recordCoverage(coverage);
+        cluster.countRareEventsThatOccurred(coverage);
         double hours = nodeCount * (cluster.network.nowNanos() / 3_600e9);
         return new Result(
                 seed,
@@ -182,7 +183,7 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
                 plan,
                 isMild,
                 hours,
-                cluster.network.handledCount(),
+                cluster.network.handledMessageAndTimerCount(),
                 cluster.network.deliveredCount(),
                 cluster.network.traceHash(),
                 convergenceNanos,
@@ -191,21 +192,21 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
                 violation);
     }
 
-    private String timePrefix() {
+    private String formatVirtualTimePrefix() {
         return cluster.network.nowNanos() / 1e9 + " s: ";
     }
 
-    private void runPhases() {
+    private void runFaultRecoveryAndCrashPhases() {
         startNodes();
         FaultPlanExecutor.schedulePlan(plan, cluster.network, this);
         new MembershipWorkload(cluster, names.subList(Math.min(nodeCount, contacts.size()), nodeCount))
-                .schedule(STARTUP_NANOS, faultEndNanos());
+                .scheduleRandomMembershipChanges(STARTUP_NANOS, faultEndNanos());
         cluster.network.runUntil(Math.max(faultEndNanos(), plan.endNanos()));
         convergenceNanos = runUntilConverged("after the faults");
         cluster.network.runFor(MembershipWorkload.MAX_PROPAGATION_NANOS);
         runUntilConverged("after the last decision");
-        runQuietPhase();
-        detectionNanos = crashAndRestartOneNode();
+        awaitHealthRecoveryAndCheckProbeOrder();
+        detectionNanos = measureCrashDetectionNanosAndRestart();
     }
 
     private long faultEndNanos() {
@@ -226,12 +227,12 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
     }
 
     private void startNodes() {
-        if (cluster.names().isEmpty()) {
+        if (cluster.hostNames().isEmpty()) {
             for (String name : names) {
                 cluster.network.scheduleAt(random.nextLong(STARTUP_NANOS), () -> restart(name));
             }
         } else if (random.nextBoolean()) {
-            names.forEach(name -> cluster.join(name, contacts));
+            names.forEach(name -> cluster.setContactPoints(name, contacts));
         }
     }
 
@@ -240,12 +241,12 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
     @Override
     public void restart(String name) {
         cluster.start(name);
-        cluster.join(name, contacts);
+        cluster.setContactPoints(name, contacts);
     }
 
     @Override
-    public void onFaultStarted(Fault fault) {
-        if (fault.effect() instanceof Effect.Crash crash && cluster.names().contains(crash.name())) {
+    public void updateNodeStateAfterFaultStart(Fault fault) {
+        if (fault.effect() instanceof Effect.Crash crash && cluster.hostNames().contains(crash.name())) {
             cluster.node(crash.name()).isRunning = false;
         } else if (fault.effect() instanceof Effect.Pause pause) {
             pauses.merge(pause.name(), 1, Integer::sum);
@@ -254,7 +255,7 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
     }
 
     @Override
-    public void onFaultEnded(Fault fault) {
+    public void updateNodeStateAfterFaultEnd(Fault fault) {
         if (fault.effect() instanceof Effect.Pause pause) {
             cluster.network.scheduleAt(cluster.network.nowNanos() + MildFaults.RECOVERY_NANOS, () -> {
                 if (pauses.merge(pause.name(), -1, Integer::sum) == 0) {
@@ -283,16 +284,17 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
 
     // ---- after the faults
 
-    private long periodsNanos(double periods) {
+    private long protocolPeriodsToNanos(double periods) {
         return (long) (periods * PROTOCOL_PERIOD_NANOS);
     }
 
     /**
-     * Returns the time that local health needs to go from worst to best: the probe in progress, and then probes of nine
-     * periods, eight periods, and so on.
+     * Returns the time that a node's Lifeguard local health score needs to recover from its worst value. Each
+     * successful probe improves it by one, and probes get shorter as it improves: nine protocol periods, then eight,
+     * and so on. The probe in progress adds nine more.
      */
     private long maxHealthRecoveryNanos() {
-        return periodsNanos(9 + 9 * 10 / 2.0);
+        return protocolPeriodsToNanos(9 + 9 * 10 / 2.0);
     }
 
     private long maxSuspicionNanos() {
@@ -307,24 +309,26 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
     }
 
     /**
-     * Returns the time limit for convergence. Local health must recover, unreachable nodes are probed only in every
-     * eighth round, a remaining suspicion must expire, two anti-entropy exchanges must repair what gossip missed, and
-     * the result must spread.
+     * Returns the time within which all nodes must agree on the membership after the faults. It is the sum of the
+     * worst-case times for Lifeguard's local health score to recover, for unreachable nodes to be probed again (every
+     * eighth pass over the member list), for a suspicion to expire, for two anti-entropy exchanges, and for gossip to
+     * spread the result.
      */
     private long maxConvergenceNanos() {
         return maxHealthRecoveryNanos()
-                + periodsNanos(8.0 * (nodeCount - 1))
+                + protocolPeriodsToNanos(8.0 * (nodeCount - 1))
                 + maxSuspicionNanos()
                 + 2 * settings.exchange().interval().toNanos()
                 + maxDisseminationNanos();
     }
 
     /**
-     * Returns the time limit for detecting a crash in a quiet cluster. It covers the wait for the target's next probe
-     * (SWIM section 4.3), that probe, the witnesses' probes, the minimum suspicion timeout, and dissemination.
+     * Returns the time within which all nodes must detect a crash when there are no other faults. It covers the wait
+     * for the crashed node's next probe (SWIM section 4.3), that probe, the probes with which other nodes confirm the
+     * suspicion, the minimum suspicion timeout, and dissemination.
      */
     private long maxDetectionNanos() {
-        return periodsNanos(2.0 * nodeCount - 1 + 2)
+        return protocolPeriodsToNanos(2.0 * nodeCount - 1 + 2)
                 + settings.suspicion().least().toNanos()
                 + maxDisseminationNanos();
     }
@@ -352,13 +356,14 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
     }
 
     /**
-     * Runs without faults until every node's local health has recovered, and then sometimes checks that the probe order
-     * is reshuffled.
+     * Runs without faults until every node's Lifeguard local health score is back to 0. In a random half of the runs
+     * with 3 to 9 nodes, it then checks that the nodes reshuffle the order in which they probe their peers.
      */
-    private void runQuietPhase() {
+    private void awaitHealthRecoveryAndCheckProbeOrder() {
         int running = cluster.runningNodes().size();
-        long deadline =
-                cluster.network.nowNanos() + maxHealthRecoveryNanos() + periodsNanos(9.0 * (nodeCount - running));
+        long deadline = cluster.network.nowNanos()
+                + maxHealthRecoveryNanos()
+                + protocolPeriodsToNanos(9.0 * (nodeCount - running));
         while (running > 1 && cluster.runningNodes().stream().anyMatch(node -> node.swim.localHealth() > 0)) {
             SwimInvariants.require(cluster.network.nowNanos() < deadline, () -> "local health did not recover in time");
             cluster.network.runFor(100 * SwimCluster.MILLISECOND);
@@ -366,9 +371,9 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
         if (running < 3 || running > 9 || random.nextInt(2) == 0) {
             return;
         }
-        conformanceChecker.resetProbeOrder();
-        cluster.network.runFor(periodsNanos(3.0 * (running - 1)));
-        conformanceChecker.checkProbeOrder(cluster.runningNodes());
+        conformanceChecker.clearRecordedProbeTargets();
+        cluster.network.runFor(protocolPeriodsToNanos(3.0 * (running - 1)));
+        conformanceChecker.checkProbeOrderIsFairAndShuffled(cluster.runningNodes());
     }
 
     /**
@@ -376,7 +381,7 @@ final class RandomSwimRun implements FaultPlanExecutor.NodeLifecycleHooks {
      * restarts it. Returns the detection time in nanoseconds. Returns 0 without a crash if fewer than three nodes are
      * running, because a node that is left alone suspects no other node.
      */
-    private long crashAndRestartOneNode() {
+    private long measureCrashDetectionNanosAndRestart() {
         List<SwimNode> running = cluster.runningNodes();
         if (running.size() < 3) {
             return 0;

@@ -19,14 +19,14 @@ final class ScaleExperiment {
     private ScaleExperiment() {}
 
     static ExperimentReport run(SimOptions options) {
-        int maxNodes = options.nodes() == 0 ? 10_000 : options.nodes();
+        int maxNodes = options.nodeCount() == 0 ? 10_000 : options.nodeCount();
         ExperimentReport report = new ExperimentReport();
-        report.require(
+        report.recordFailureUnless(
                 maxNodes >= SIZES.get(0), "--nodes must be at least " + SIZES.get(0) + " for scale, was " + maxNodes);
         NodeLoad smallest = null;
         for (int size : SIZES) {
             if (size <= maxNodes) {
-                NodeLoad nodeLoad = new ScaleRun(options.firstSeed(), size).measure(report);
+                NodeLoad nodeLoad = new ScaleRun(options.firstSeed(), size).measureLoadAndCrashDetection(report);
                 smallest = smallest == null ? nodeLoad : smallest;
                 String name = "scale." + size;
                 report.printAndRequireNear(
@@ -67,7 +67,7 @@ final class ScaleExperiment {
             informedNodes++;
         }
 
-        NodeLoad measure(ExperimentReport report) {
+        NodeLoad measureLoadAndCrashDetection(ExperimentReport report) {
             cluster.network.runUntil(WARMUP_NANOS);
             long packets = totalPackets();
             long bytes = totalBytes();
@@ -98,30 +98,36 @@ final class ScaleExperiment {
                     name + ".dissemination-gossip-ticks-per-log2-n",
                     (lastDetectionNanos - firstDetectionNanos) / 2e8 / (Math.log(size) / Math.log(2)));
             report.print(name + ".packets-per-node-second-with-a-crash", (totalPackets() - packets) / (elapsed * size));
-            report.require(informedNodes == size - 1, name + ": only " + informedNodes + " nodes learned of the crash");
-            report.require(
+            report.recordFailureUnless(
+                    informedNodes == size - 1, name + ": only " + informedNodes + " nodes learned of the crash");
+            report.recordFailureUnless(
                     lastDetectionNanos - firstDetectionNanos <= disseminationBoundNanos(),
                     name + ": the update must reach all nodes within 2 (log4 n + 2) gossip ticks");
         }
 
         /**
-         * Each gossip tick reaches three more nodes per informed node, which multiplies their number by up to four. The
-         * limit adds two ticks to that ideal time and doubles the sum.
+         * Returns the time within which gossip must spread an update to all nodes. Ideally, each informed node reaches
+         * three more per gossip interval, which takes log4(n) intervals. The limit adds two intervals and doubles the
+         * sum.
          */
         private long disseminationBoundNanos() {
             return (long) (2 * (Math.log(size) / Math.log(4) + 2) * 200 * SwimCluster.MILLISECOND);
         }
 
         private long totalPackets() {
-            return cluster.nodes().stream().mapToLong(node -> node.packetsSent).sum();
+            return cluster.latestNodePerHost().stream()
+                    .mapToLong(node -> node.packetsSent)
+                    .sum();
         }
 
         private long totalBytes() {
-            return cluster.nodes().stream().mapToLong(node -> node.bytesSent).sum();
+            return cluster.latestNodePerHost().stream()
+                    .mapToLong(node -> node.bytesSent)
+                    .sum();
         }
 
         private long totalAntiEntropyBytes() {
-            return cluster.nodes().stream()
+            return cluster.latestNodePerHost().stream()
                     .mapToLong(node -> node.exchangeBytesSent)
                     .sum();
         }

@@ -28,7 +28,8 @@ final class SickNodeExperiment {
         for (DowningSimulation.SickNodeResult run : runs) {
             healthyRemoved += run.healthyRemoved();
             removed += run.isSickNodeRemoved() ? 1 : 0;
-            run.violation().ifPresent(violation -> report.require(false, "seed " + run.seed() + ": " + violation));
+            run.violation()
+                    .ifPresent(violation -> report.recordFailureUnless(false, "seed " + run.seed() + ": " + violation));
         }
         return report.print("sick.runs", runs.size())
                 .print("sick.removed", removed)

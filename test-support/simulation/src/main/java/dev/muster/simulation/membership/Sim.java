@@ -56,23 +56,23 @@ public final class Sim {
     }
 
     /**
-     * Checks, before anything runs, that the given fault plan can be simulated and that every seed has all the nodes
-     * that it names.
+     * Checks, before anything runs, that the given fault plan can be simulated and that every node it names exists in
+     * each run. The number of nodes can differ between random seeds.
      */
     static void validateFaultPlan(SimOptions options) {
-        if (options.faults().isEmpty()) {
+        if (options.faultPlan().isEmpty()) {
             return;
         }
-        FaultPlan plan = FaultPlanExecutor.requireSupported(options.faults().get());
-        boolean isFormation = options.subject().equals("formation");
+        FaultPlan plan = FaultPlanExecutor.requireSupported(options.faultPlan().get());
+        boolean isFormation = options.simulationName().equals("formation");
         long end =
                 options.firstSeed() + options.seedsOr(isFormation ? FormationExperiment.DEFAULT_SEEDS : DEFAULT_SEEDS);
         for (long seed = options.firstSeed(); seed < end; seed++) {
             try {
                 plan.requireNames(
                         isFormation
-                                ? FormationSimulation.nodeNames(seed, options.nodes())
-                                : RandomSwimRun.nodeNames(seed, options.nodes()));
+                                ? FormationSimulation.nodeNames(seed, options.nodeCount())
+                                : RandomSwimRun.nodeNames(seed, options.nodeCount()));
             } catch (IllegalArgumentException unknownNode) {
                 throw new IllegalArgumentException(
                         "seed " + seed + " cannot run " + unknownNode.getMessage()
@@ -91,10 +91,10 @@ public final class Sim {
         if (options.experiment().isPresent()) {
             return printFailuresAndGetExitCode(options.experiment().get().run(options));
         }
-        return switch (options.subject()) {
-            case "formation" -> printFailuresAndGetExitCode(FormationExperiment.run(options, options.faults()));
+        return switch (options.simulationName()) {
+            case "formation" -> printFailuresAndGetExitCode(FormationExperiment.run(options, options.faultPlan()));
             case "downing" -> runDowning(options);
-            default -> runMembership(options, options.faults());
+            default -> runMembership(options, options.faultPlan());
         };
     }
 
@@ -108,7 +108,7 @@ public final class Sim {
                 .forEachOrdered(run -> {
                     coverage.addAll(run.coverage());
                     run.violation()
-                            .ifPresent(violation -> report.require(
+                            .ifPresent(violation -> report.recordFailureUnless(
                                     false,
                                     "seed " + run.seed() + ": " + violation
                                             + "\nreplay with: ./muster sim downing --seeds 1 --seed " + run.seed()));
@@ -122,11 +122,11 @@ public final class Sim {
     }
 
     private static int runMembership(SimOptions options, Optional<FaultPlan> plan) {
-        int minutes = options.minutes() == 0 ? DEFAULT_MINUTES : options.minutes();
+        int minutes = options.faultPeriodMinutes() == 0 ? DEFAULT_MINUTES : options.faultPeriodMinutes();
         CoverageCounters coverage = CoverageCounters.of(SwimCluster.COVERAGE_EVENTS);
         List<RandomSwimRun.Result> results = LongStream.range(0, options.seedsOr(DEFAULT_SEEDS))
                 .parallel()
-                .mapToObj(offset -> RandomSwimRun.run(options.firstSeed() + offset, options.nodes(), minutes, plan))
+                .mapToObj(offset -> RandomSwimRun.run(options.firstSeed() + offset, options.nodeCount(), minutes, plan))
                 .toList();
         ExperimentReport report = new ExperimentReport();
         Percentiles converged = new Percentiles();
@@ -161,8 +161,8 @@ public final class Sim {
 
     private static void reportViolation(
             SimOptions options, RandomSwimRun.Result result, String violation, ExperimentReport report) {
-        Shrinking.Result smallest = RandomSwimRun.shrink(result, MAX_SHRINK_ATTEMPTS);
-        report.require(
+        Shrinking.Result smallest = RandomSwimRun.minimizeFailingFaultPlan(result, MAX_SHRINK_ATTEMPTS);
+        report.recordFailureUnless(
                 false,
                 "seed " + result.seed() + ": " + violation + "\nreplay with: ./muster sim membership --seeds 1 --seed "
                         + result.seed() + options.replayArguments()

@@ -103,12 +103,12 @@ final class SimOptions {
         minutes = parseIntInRange("--minutes", value, 1, 10_000);
     }
 
-    String subject() {
+    String simulationName() {
         return subject;
     }
 
     /** Returns the number of nodes, or 0 if each seed chooses a random number. */
-    int nodes() {
+    int nodeCount() {
         return nodes;
     }
 
@@ -117,7 +117,7 @@ final class SimOptions {
     }
 
     /** Returns the length of the fault period in virtual minutes, or 0 if it was not given. */
-    int minutes() {
+    int faultPeriodMinutes() {
         return minutes;
     }
 
@@ -132,7 +132,7 @@ final class SimOptions {
     }
 
     /** Returns the fault plan given with {@code --plan}, if any. */
-    Optional<FaultPlan> faults() {
+    Optional<FaultPlan> faultPlan() {
         return plan.map(PlanFile::faults);
     }
 

@@ -73,15 +73,15 @@ final class SwimCluster {
         this.network = new VirtualNetwork<>(seed, bytes -> bytes.length + 28);
         this.settings = settings;
         this.rules = rules;
-        this.uids = network.random("uids");
-        this.skews = network.random("skews");
+        this.uids = network.newRandomStream("uids");
+        this.skews = network.newRandomStream("skews");
         this.invariants = new SwimInvariants(this);
         observers.add(invariants);
-        network.setFaults(localNetworkFaults());
+        network.setFaults(lanLatencyOnly());
     }
 
     /** Returns the link behavior of a local network, with a one-way delay of 0.2 to 0.5 ms. */
-    static LinkFaults localNetworkFaults() {
+    static LinkFaults lanLatencyOnly() {
         return LinkFaults.quiet().withDelay(Delay.between(200_000, 500_000));
     }
 
@@ -131,7 +131,7 @@ final class SwimCluster {
                 rules,
                 MemberState.alive(id, startTimeMillis),
                 settings,
-                network.random(name + " life " + startNumber),
+                network.newRandomStream(name + " life " + startNumber),
                 network.nowNanos());
         SwimNode node = new SwimNode(this, name, startNumber, id, swim);
         if (previous != null) {
@@ -151,9 +151,9 @@ final class SwimCluster {
     }
 
     /** Gives a node the contact points through which it joins. */
-    void join(String name, List<String> contacts) {
+    void setContactPoints(String name, List<String> contacts) {
         SwimNode node = node(name);
-        node.execute(node.swim.setContactPoints(
+        node.executeAndScheduleNextTick(node.swim.setContactPoints(
                 network.nowNanos(),
                 contacts.stream()
                         .map(contact -> new ContactPoint(contact, PORT))
@@ -175,7 +175,7 @@ final class SwimCluster {
     }
 
     /** Returns the latest node at each address, running or not, sorted by name. */
-    List<SwimNode> nodes() {
+    List<SwimNode> latestNodePerHost() {
         return List.copyOf(nodes.values());
     }
 
@@ -188,7 +188,7 @@ final class SwimCluster {
         return nodesById.size();
     }
 
-    List<String> names() {
+    List<String> hostNames() {
         return List.copyOf(nodes.keySet());
     }
 
@@ -216,7 +216,7 @@ final class SwimCluster {
 
     void send(SwimNode from, NodeId to, Packet packet) {
         byte[] bytes = codec.encode(packet);
-        invariants.onPacketSent(from, to, packet, bytes.length);
+        invariants.checkAndCountSentPacket(from, to, packet, bytes.length);
         network.send(from.name, to.host(), bytes);
     }
 
@@ -231,7 +231,7 @@ final class SwimCluster {
     }
 
     /** Increments the coverage counter of each rare event that occurred in this run. */
-    void recordCoverage(CoverageCounters coverage) {
+    void countRareEventsThatOccurred(CoverageCounters coverage) {
         incrementIfPositive(coverage, "refuted", sumCounter(SwimCounter.REFUTATIONS));
         incrementIfPositive(coverage, "indirect-ack", sumCounter(SwimCounter.PROBES_ANSWERED_INDIRECTLY));
         incrementIfPositive(coverage, "void-probe", sumCounter(SwimCounter.PROBES_VOID));
@@ -252,7 +252,9 @@ final class SwimCluster {
         }
     }
 
-    /** Describes the status that each running node holds for every node, for failure messages. */
+    /**
+     * Describes, for failure messages, how each running node sees every node: alive, suspect, unreachable and so on.
+     */
     String describeViews() {
         StringBuilder text = new StringBuilder();
         for (SwimNode node : runningNodes()) {
@@ -261,7 +263,7 @@ final class SwimCluster {
                     .append(" at incarnation ")
                     .append(node.swim.incarnation())
                     .append(':');
-            for (SwimNode other : nodes()) {
+            for (SwimNode other : latestNodePerHost()) {
                 String status = node.statusOf(other.id).map(Enum::name).orElse("?");
                 text.append(' ').append(other.name).append('=').append(status);
             }

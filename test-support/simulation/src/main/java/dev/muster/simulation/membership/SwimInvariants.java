@@ -33,10 +33,13 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
     final Set<List<String>> linksReported = new HashSet<>();
     final Set<String> exemptHosts = new TreeSet<>();
     final List<String> falsePositives = new ArrayList<>();
-    /** The additional checks of protocol behavior, or null if the run does not enable them. */
+    /**
+     * The optional checker that verifies that probes, suspicions and gossip follow the SWIM and Lifeguard rules, or
+     * null if this run does not use it.
+     */
     @Nullable
     ProtocolConformanceChecker conformanceChecker;
-    /** Called when a node learns that it has been removed. */
+    /** Called when a node learns that it has itself been removed from the cluster. */
     Consumer<SwimNode> expulsionListener = node -> {};
 
     boolean forbidsFalsePositives;
@@ -70,13 +73,13 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
         } else {
             checkFirstStateIsAlive(observer, after);
         }
-        checkStateOriginatesFromOwner(observer, after);
+        checkStateWasPublishedByMemberItself(observer, after);
         if (after.status() == Status.REMOVED) {
             checkLiveNodeIsNotRemoved(observer, after);
         }
         if (after.status() == Status.UNREACHABLE
                 && before.map(held -> held.status() != Status.UNREACHABLE).orElse(true)) {
-            checkFalsePositive(observer, after);
+            recordAndCheckFalsePositive(observer, after);
         }
         if (after.status() == Status.SUSPECT && after.suspectingNodes().size() > 1) {
             confirmations++;
@@ -107,10 +110,7 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
                 () -> observer + " replaced " + before + " with " + after + ", which does not supersede it");
     }
 
-    /**
-     * Checks that the first state of a previously unknown node is alive. Suspicions about unknown nodes must be
-     * ignored.
-     */
+    /** Checks that a node first learns of another node as alive. Suspicions about unknown nodes must be ignored. */
     private static void checkFirstStateIsAlive(SwimNode observer, MemberState after) {
         require(
                 after.status() == Status.ALIVE,
@@ -120,7 +120,7 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
     /**
      * Checks that only a node itself raises its incarnation, announces that it is leaving, and changes its metadata.
      */
-    private void checkStateOriginatesFromOwner(SwimNode observer, MemberState after) {
+    private void checkStateWasPublishedByMemberItself(SwimNode observer, MemberState after) {
         SwimNode owner = cluster.find(after.node());
         if (owner == null) {
             return;
@@ -146,13 +146,13 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
         replacements++;
     }
 
-    private void checkFalsePositive(SwimNode observer, MemberState after) {
+    private void recordAndCheckFalsePositive(SwimNode observer, MemberState after) {
         SwimNode owner = cluster.find(after.node());
         if (owner != null
                 && owner.isRunning
                 && !removedNodes.contains(owner.id)
                 && !removedNodes.contains(observer.id)
-                && !isExempt(owner, after)) {
+                && !isExemptFromFalsePositiveCheck(owner, after)) {
             falsePositives.add(observer.name);
             require(
                     !forbidsFalsePositives,
@@ -162,10 +162,11 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
     }
 
     /**
-     * Returns whether the verdict was first seen while its subject was exempt. Such a verdict stays exempt, because it
-     * can reach nodes that were themselves faulty much later.
+     * Returns whether declaring this running node unreachable is not a false positive, because the node was under an
+     * injected fault, such as a pause, when this incarnation was declared unreachable. The exemption lasts, because
+     * gossip can deliver the declaration to other faulty nodes much later.
      */
-    private boolean isExempt(SwimNode owner, MemberState after) {
+    private boolean isExemptFromFalsePositiveCheck(SwimNode owner, MemberState after) {
         List<Object> verdict = List.of(after.node(), after.incarnation());
         if (exemptHosts.contains(owner.name)) {
             exemptVerdicts.add(verdict);
@@ -173,7 +174,7 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
         return exemptVerdicts.contains(verdict);
     }
 
-    void onPacketSent(SwimNode from, NodeId to, Packet packet, int bytes) {
+    void checkAndCountSentPacket(SwimNode from, NodeId to, Packet packet, int bytes) {
         boolean isExchange = packet.message() instanceof SwimMessage.BucketChecksums
                 || packet.message() instanceof SwimMessage.BucketStates;
         require(
@@ -188,28 +189,28 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
             from.bytesSent += bytes + 28;
         }
         if (conformanceChecker != null) {
-            conformanceChecker.onPacketSent(from, to, packet);
+            conformanceChecker.checkAndRecordSentPacket(from, to, packet);
         }
     }
 
-    void onPacketReceived(SwimNode node) {
+    void notifyCheckerOfReceivedPacket(SwimNode node) {
         if (conformanceChecker != null) {
-            conformanceChecker.onPacketReceived(node);
+            conformanceChecker.recordPacketReceiveTime(node);
         }
     }
 
-    void onLinkChanged(SwimNode observer, SwimOutput.LinkChanged change) {
+    void recordIfLinkDown(SwimNode observer, SwimOutput.LinkChanged change) {
         if (change.link() == Link.DOWN) {
             linksDown++;
             linksReported.add(List.of(observer.name, change.peer().host()));
         }
     }
 
-    void onIsolationChanged() {
+    void countIsolationChange() {
         isolations++;
     }
 
-    void onExpelled(SwimNode observer, MemberState state) {
+    void checkAndReportExpulsion(SwimNode observer, MemberState state) {
         require(
                 removedNodes.contains(observer.id),
                 () -> observer + " was expelled by " + state + " although it was never removed");
@@ -218,8 +219,8 @@ final class SwimInvariants implements SwimCluster.MemberStateObserver {
     }
 
     /**
-     * Checks after each input that the node's collections stay proportional to the cluster size, and that its next tick
-     * is not too far away.
+     * Checks, after a node has handled a message or tick, that its collections stay proportional to the cluster size
+     * and that its next tick is at most ten seconds away.
      */
     void checkResourceBounds(SwimNode node) {
         CollectionSizes sizes = node.swim.collectionSizes();

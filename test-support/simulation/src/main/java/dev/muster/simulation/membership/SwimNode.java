@@ -37,17 +37,20 @@ final class SwimNode implements SwimOutput.Handler {
     }
 
     void receive(Packet packet) {
-        cluster.invariants.onPacketReceived(this);
-        execute(swim.receive(cluster.network.nowNanos(), packet));
+        cluster.invariants.notifyCheckerOfReceivedPacket(this);
+        executeAndScheduleNextTick(swim.receive(cluster.network.nowNanos(), packet));
     }
 
-    void execute(List<SwimOutput> outputs) {
+    void executeAndScheduleNextTick(List<SwimOutput> outputs) {
         outputs.forEach(output -> output.dispatchTo(this));
         cluster.invariants.checkResourceBounds(this);
         scheduleNextTick();
     }
 
-    /** Sets the timer to the state machine's next tick, unless it is already set to that time. */
+    /**
+     * Sets this node's timer to the time at which its SWIM state machine next needs to run, unless the timer is already
+     * set to that time.
+     */
     void scheduleNextTick() {
         long next = swim.nextTickNanos();
         VirtualTimer pendingTimer = timer;
@@ -63,7 +66,7 @@ final class SwimNode implements SwimOutput.Handler {
 
     private void tick() {
         timer = null;
-        execute(swim.tick(cluster.network.nowNanos()));
+        executeAndScheduleNextTick(swim.tick(cluster.network.nowNanos()));
     }
 
     /** Returns the sorted nodes that this node sees as alive, including itself. */
@@ -90,17 +93,17 @@ final class SwimNode implements SwimOutput.Handler {
 
     @Override
     public void onLinkChanged(SwimOutput.LinkChanged output) {
-        cluster.invariants.onLinkChanged(this, output);
+        cluster.invariants.recordIfLinkDown(this, output);
     }
 
     @Override
     public void onIsolationChanged(SwimOutput.IsolationChanged output) {
-        cluster.invariants.onIsolationChanged();
+        cluster.invariants.countIsolationChange();
     }
 
     @Override
-    public void onExpelled(SwimOutput.Expelled output) {
-        cluster.invariants.onExpelled(this, output.memberState());
+    public void onExpelled(SwimOutput.Expelled localNodeExpulsion) {
+        cluster.invariants.checkAndReportExpulsion(this, localNodeExpulsion.memberState());
     }
 
     @Override

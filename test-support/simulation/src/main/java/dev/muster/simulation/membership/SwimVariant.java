@@ -8,7 +8,10 @@ import java.util.Set;
 
 /** The protocols that the experiments compare. Each is the same state machine with different rules and settings. */
 enum SwimVariant {
-    /** SWIM as memberlist runs it, with the suspicion timeout of the Lifeguard paper's baseline (alpha 5, beta 1). */
+    /**
+     * Plain SWIM as HashiCorp's memberlist implements it, with the fixed suspicion timeout that the Lifeguard paper
+     * uses as its baseline (alpha 5, beta 1).
+     */
     SWIM,
     /** Lifeguard as published (alpha 5, beta 6). */
     LIFEGUARD,

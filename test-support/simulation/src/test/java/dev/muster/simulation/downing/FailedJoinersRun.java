@@ -54,7 +54,7 @@ final class FailedJoinersRun {
             int newcomer = address;
             for (int round = 1; round < ROUNDS; round++) {
                 long startNanos = round * ROUND_NANOS;
-                world.network.scheduleAt(startNanos, () -> world.startIfFree(newcomer));
+                world.network.scheduleAt(startNanos, () -> world.startNodeIfAddressFree(newcomer));
                 world.network.scheduleAt(
                         startNanos + random.nextLong(SECOND / 2, SECOND), () -> crashUnlessUp(newcomer));
             }
@@ -87,7 +87,7 @@ final class FailedJoinersRun {
     /** Runs one seed and returns the violation, if there was one. */
     static Optional<String> run(long seed, Set<DowningRule> disabledRules) {
         FailedJoinersRun run = new FailedJoinersRun(seed, disabledRules);
-        return run.world.catchViolation(run::execute);
+        return run.world.runAndCatchViolation(run::execute);
     }
 
     private void execute() {

@@ -53,7 +53,7 @@ final class HarmlessFaultsRun {
                 randomCuts(random, nodes, isPartition),
                 (CUTS + 1) * CUT_INTERVAL_NANOS);
         DowningWorld world = new DowningWorld(seed, plan, disabledRules);
-        return world.catchViolation(() -> {
+        return world.runAndCatchViolation(() -> {
             world.runFaultPeriod();
             world.runUntilRecovered();
             requireNoneRemoved(world);

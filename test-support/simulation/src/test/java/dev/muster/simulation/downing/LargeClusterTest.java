@@ -84,7 +84,7 @@ class LargeClusterTest {
 
     private static long lapsesUnderLoss(Set<DowningRule> off) {
         DowningWorld world = world(off);
-        world.network.setFaults(world.network.faults().withLoss(0.2));
+        world.network.setFaults(world.network.defaultLinkFaults().withLoss(0.2));
         return lapses(world, world.runningNodes(), 5);
     }
 

@@ -36,7 +36,7 @@ class ClusterLifecycleSimulationTest {
 
     private static void requireSound(ClusterLifecycleRun.StoreMode storeMode, int seeds) {
         for (long seed = 1; seed <= seeds; seed++) {
-            assertThat(ClusterLifecycleRun.run(seed, storeMode))
+            assertThat(ClusterLifecycleRun.runAndFindViolation(seed, storeMode))
                     .as("seed %d", seed)
                     .isEmpty();
         }
@@ -69,7 +69,7 @@ class ClusterLifecycleSimulationTest {
             ClusterLifecycleRun.StoreMode storeMode,
             Set<FormationRule> off,
             Set<dev.muster.membership.lease.DowningRule> offInDowning) {
-        return ClusterLifecycleRun.run(
+        return ClusterLifecycleRun.runAndFindViolation(
                 seed,
                 storeMode,
                 (startTime, settings, random) ->

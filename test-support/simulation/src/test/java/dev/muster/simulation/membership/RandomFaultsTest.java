@@ -24,10 +24,10 @@ class RandomFaultsTest {
         for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
             RandomSwimRun.Result result = RandomSwimRun.run(seed, 0, MINUTES, Optional.empty());
             if (result.violation().isPresent()) {
-                Shrinking.Result shrunk = RandomSwimRun.shrink(result, MAX_TRIES);
+                Shrinking.Result shrunk = RandomSwimRun.minimizeFailingFaultPlan(result, MAX_TRIES);
                 fail(
                         "%s%n%s%nthe smallest plan found:%n%s",
-                        result.describe(),
+                        result.describeReplayParameters(),
                         result.violation().get(),
                         shrunk.plan().print());
             }
