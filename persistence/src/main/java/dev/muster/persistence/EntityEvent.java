@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param persistenceId the entity's type and id, separated by {@code |}
  * @param sequenceNr the position in the entity's journal, starting at 1. It increases from event to event, and skips
  *     the numbers of entries that are not events, such as stored replies
- * @param storedAt when the event was stored, according to the clock of the writing node
+ * @param storedAt when the event was stored, by the writing node's clock on SQLite and the servers' clock on Cassandra
  * @param offset the offset from which to resume reading after this event
  * @param event the event, or null for a gap
  */

@@ -50,13 +50,15 @@ public record NodeSettings(
     public NodeSettings {
         if (!clusterName.matches("[A-Za-z0-9._-]{1,64}")) {
             throw new IllegalArgumentException(
-                    "muster.cluster-name must be 1 to 64 letters, digits, dots or dashes, was '" + clusterName + "'");
+                    "muster.cluster-name must be 1 to 64 letters, digits, dots, dashes or underscores, was '"
+                            + clusterName + "'");
         }
         roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
         for (String role : roles) {
             if (!role.matches("[A-Za-z0-9._-]{1,64}")) {
                 throw new IllegalArgumentException(
-                        "muster.roles must be 1 to 64 letters, digits, dots or dashes each, was '" + role + "'");
+                        "muster.roles must be 1 to 64 letters, digits, dots, dashes or underscores each, was '" + role
+                                + "'");
             }
             if (HostRoles.isWeightOrZoneRole(role)) {
                 throw new IllegalArgumentException(

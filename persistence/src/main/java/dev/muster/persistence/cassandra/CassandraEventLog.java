@@ -90,7 +90,8 @@ public final class CassandraEventLog implements EventLog {
                         .flatMapConcat(start -> streamSecondsWithIndexEntries(entityType, start.second())
                                 .mapAsync(PARALLEL_SECONDS, second -> loadIndexEntries(entityType, second, slices))
                                 .mapConcat(entries -> entries)
-                                .filter(entry -> !entry.isBefore(start) && stripe.contains(entry.persistenceId()))
+                                .filter(entry ->
+                                        !entry.isEarlierInSameSecond(start) && stripe.contains(entry.persistenceId()))
                                 .mapAsync(
                                         stripe.equals(SliceStripe.ALL) && slices.equals(Slices.ALL)
                                                 ? PARALLEL_ENTRIES

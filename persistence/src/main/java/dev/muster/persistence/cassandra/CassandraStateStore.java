@@ -81,7 +81,7 @@ public final class CassandraStateStore extends StateStorePlugin {
                                     return acquireFenceAndRead(persistenceId);
                                 }
                                 heldEpochs.recordAcquired(persistenceId, acquired.epoch());
-                                heldEpochs.confirmRevision(persistenceId, acquired.revision());
+                                heldEpochs.recordAcknowledgedRevision(persistenceId, acquired.revision());
                                 SerializedValue state = row == null
                                         ? SerializedValue.ABSENT
                                         : SerializedColumns.read(row, "serializer_id");
@@ -105,7 +105,7 @@ public final class CassandraStateStore extends StateStorePlugin {
         return writeWithRetriesOrFail(
                         persistenceId, new Version(heldEpochs.epochOf(persistenceId), revision), state, MAX_RETRIES)
                 .thenApply(written -> {
-                    heldEpochs.confirmRevision(persistenceId, revision);
+                    heldEpochs.recordAcknowledgedRevision(persistenceId, revision);
                     return written;
                 });
     }

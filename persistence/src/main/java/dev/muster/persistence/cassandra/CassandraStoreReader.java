@@ -176,7 +176,8 @@ public final class CassandraStoreReader extends StoreReader {
     }
 
     private static boolean isAfter(IndexEntry entry, CassandraOffset start) {
-        return !entry.isBefore(start) && !isAlreadyDelivered(entry.persistenceId(), entry.lastSequenceNr(), start);
+        return !entry.isEarlierInSameSecond(start)
+                && !isAlreadyDelivered(entry.persistenceId(), entry.lastSequenceNr(), start);
     }
 
     private static boolean isAlreadyDelivered(String persistenceId, long sequenceNr, CassandraOffset start) {

@@ -95,7 +95,7 @@ final class FrozenServerDetector {
             return;
         }
         CompletableFuture<?> unused = CompletableFuture.completedFuture(true)
-                .thenCompose(start -> pingServers())
+                .thenCompose(start -> pingBusyAndSomeIdleServers())
                 .thenApply(FrozenServerDetector::tryDisconnectFrozenServers)
                 .exceptionally(sessionClosed -> false)
                 .thenCompose(hasDisconnected -> new CompletableFuture<Boolean>()
@@ -106,7 +106,7 @@ final class FrozenServerDetector {
                 .thenRun(() -> isChecking.set(false));
     }
 
-    private CompletableFuture<Map<ChannelPool, CompletableFuture<PingResult>>> pingServers() {
+    private CompletableFuture<Map<ChannelPool, CompletableFuture<PingResult>>> pingBusyAndSomeIdleServers() {
         List<ChannelPool> pools = new ArrayList<>(session.getPools().values());
         Collections.shuffle(pools);
         Map<ChannelPool, CompletableFuture<PingResult>> pings = new LinkedHashMap<>();

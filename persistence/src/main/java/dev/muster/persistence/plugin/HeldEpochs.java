@@ -33,7 +33,7 @@ public final class HeldEpochs {
     }
 
     /** Records that the store has returned or acknowledged a revision. Does nothing if no epoch is held. */
-    public synchronized void confirmRevision(String persistenceId, long revision) {
+    public synchronized void recordAcknowledgedRevision(String persistenceId, long revision) {
         epochs.computeIfPresent(
                 persistenceId, (id, held) -> new EpochAndRevision(held.epoch(), Math.max(held.revision(), revision)));
     }

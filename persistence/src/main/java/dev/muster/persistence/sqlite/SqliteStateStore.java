@@ -36,7 +36,7 @@ public final class SqliteStateStore extends StateStorePlugin {
                 .thenApplyAsync(
                         fenced -> {
                             heldEpochs.recordAcquired(persistenceId, fenced.epoch());
-                            heldEpochs.confirmRevision(persistenceId, fenced.revision());
+                            heldEpochs.recordAcknowledgedRevision(persistenceId, fenced.revision());
                             return toGetObjectResult(fenced.state(), fenced.revision());
                         },
                         system.dispatcher());
@@ -63,6 +63,6 @@ public final class SqliteStateStore extends StateStorePlugin {
                     StateTable.write(db, row, heldEpoch, confirmed);
                     return revision;
                 })
-                .thenAccept(revision -> heldEpochs.confirmRevision(persistenceId, revision));
+                .thenAccept(revision -> heldEpochs.recordAcknowledgedRevision(persistenceId, revision));
     }
 }

@@ -26,7 +26,7 @@ final class QueryParameters {
         return Integer.parseInt(text);
     }
 
-    /** Returns the entity type that the {@code type} parameter names. */
+    /** Returns the entity type that the query parameter "type" names. */
     static EntityType<?> requireEntityType(WebRequest request, List<EntityType<?>> types) {
         String name = requireString(request, "type");
         return types.stream()

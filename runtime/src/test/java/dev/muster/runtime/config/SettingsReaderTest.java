@@ -161,8 +161,8 @@ class SettingsReaderTest {
                         + " muster.discovery.method dns, more than half of the nodes that start together, was 0",
                 "muster { seeds = [\"a:1\"], discovery { method = file, file = a }, initial-nodes = 2 } | muster.seeds must"
                         + " be empty unless muster.discovery.method is seeds, was [a:1]",
-                "muster.cluster-name = a b | muster.cluster-name must be 1 to 64 letters, digits, dots or dashes, was 'a b'",
-                "muster.roles = [\"\"] | muster.roles must be 1 to 64 letters, digits, dots or dashes each, was ''",
+                "muster.cluster-name = a b | muster.cluster-name must be 1 to 64 letters, digits, dots, dashes or underscores, was 'a b'",
+                "muster.roles = [\"\"] | muster.roles must be 1 to 64 letters, digits, dots, dashes or underscores each, was ''",
                 "muster.host = 10.0.0.5 | muster.host must be a loopback address unless TLS is configured"
                         + " (muster.tls.key-store) or muster.insecure is true, was 10.0.0.5",
                 "muster.bind-host = 0.0.0.0 | muster.bind-host must be a loopback address unless TLS is configured"

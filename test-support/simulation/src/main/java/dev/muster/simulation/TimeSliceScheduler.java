@@ -24,7 +24,7 @@ final class TimeSliceScheduler<M> {
         this.slowness = slowness;
         this.sliceEndNanos = network.nowNanos() - 1;
         this.busyUntilNanos = network.nowNanos();
-        network.eventQueue().add(network.nowNanos() + randomGapNanos(), sliceStartEvent);
+        network.eventQueue().add(network.nowNanos() + randomDelayBeforeNextSliceNanos(), sliceStartEvent);
     }
 
     int inboxCapacity() {
@@ -61,7 +61,7 @@ final class TimeSliceScheduler<M> {
         }
     }
 
-    private long randomGapNanos() {
+    private long randomDelayBeforeNextSliceNanos() {
         long spread = slowness.mostGapNanos() - slowness.leastGapNanos();
         return slowness.leastGapNanos() + Chance.below(process.host.nextTimingRandom(), spread + 1);
     }
@@ -71,7 +71,7 @@ final class TimeSliceScheduler<M> {
         void fire() {
             if (process.isAliveAndUsingScheduler(TimeSliceScheduler.this)) {
                 sliceEndNanos = network.nowNanos() + slowness.sliceNanos();
-                network.eventQueue().add(sliceEndNanos + randomGapNanos(), sliceStartEvent);
+                network.eventQueue().add(sliceEndNanos + randomDelayBeforeNextSliceNanos(), sliceStartEvent);
                 processNextTask();
             }
         }

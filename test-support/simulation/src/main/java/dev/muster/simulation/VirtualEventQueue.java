@@ -33,7 +33,7 @@ final class VirtualEventQueue {
 
     /** Returns the due time of the next event. The queue must not be empty. */
     long earliestDueTimeNanos() {
-        advanceToNextEvent();
+        refillNearHeapIfEmpty();
         return near.earliestDueTimeNanos();
     }
 
@@ -46,7 +46,7 @@ final class VirtualEventQueue {
 
     /** Removes and returns the next event. The queue must not be empty. */
     ScheduledEvent removeEarliest() {
-        advanceToNextEvent();
+        refillNearHeapIfEmpty();
         return near.removeEarliest();
     }
 
@@ -68,7 +68,7 @@ final class VirtualEventQueue {
      * If no event is left in the current one-millisecond bucket, advances to the next bucket that has events and moves
      * them into the heap from which events are removed.
      */
-    private void advanceToNextEvent() {
+    private void refillNearHeapIfEmpty() {
         if (!near.isEmpty()) {
             return;
         }

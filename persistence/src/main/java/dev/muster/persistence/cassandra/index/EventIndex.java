@@ -46,7 +46,7 @@ public interface EventIndex {
 
     /**
      * Closes an entity type's one-second buckets up to {@code second}, so that writers must use later ones. Completes
-     * with true when every later read will see that.
+     * with true once every later read will see that, or fails.
      */
     CompletableFuture<Boolean> closeSecondsUpToOrFail(String type, long second);
 

@@ -73,7 +73,7 @@ public record IndexEntry(
         return new IndexEntry(newSecond, persistenceId, firstSequenceNr, lastSequenceNr, cellTimestamp + shift);
     }
 
-    public boolean isBefore(CassandraOffset offset) {
+    public boolean isEarlierInSameSecond(CassandraOffset offset) {
         return second == offset.second() && persistenceId.compareTo(offset.persistenceId()) < 0;
     }
 

@@ -152,7 +152,7 @@ public final class IndexFollower {
     }
 
     private CompletableFuture<Boolean> closeSecondsAndAwaitWritersOrFail(long second) {
-        warnIfAheadOfClock(second - currentSecond());
+        warnIfAheadOfStoreClock(second - currentSecond());
         return index.closeSecondsUpToOrFail(type, second)
                 .thenCompose(written -> clock.completeAfter(CLOSE_PROPAGATION_DELAY))
                 .thenCompose(propagated -> index.readLastClosedSecond(type))
@@ -169,7 +169,7 @@ public final class IndexFollower {
                 });
     }
 
-    private void warnIfAheadOfClock(long leadSeconds) {
+    private void warnIfAheadOfStoreClock(long leadSeconds) {
         boolean isAhead = leadSeconds >= MIN_REPORTED_LEAD_SECONDS;
         if (isAhead && !isLeadReported) {
             LOG.warn(

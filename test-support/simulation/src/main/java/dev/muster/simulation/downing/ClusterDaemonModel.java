@@ -124,7 +124,7 @@ public final class ClusterDaemonModel {
     public void markLeaving(int member) {
         if (gossip.isMember(member)
                 && BitMasks.contains(
-                        gossip.membersIn(Phase.JOINING, Phase.WEAKLY_UP) | gossip.membersIn(Phase.UP), member)) {
+                        gossip.memberMaskIn(Phase.JOINING, Phase.WEAKLY_UP) | gossip.memberMaskIn(Phase.UP), member)) {
             commitGossip(gossip.withPhase(member, Phase.LEAVING));
         }
     }
@@ -174,7 +174,7 @@ public final class ClusterDaemonModel {
         };
         boolean isUnseenBySender = !isExiting && !BitMasks.contains(remote.seenByMask(), self);
         gossip = isExiting ? winner : winner.withSeenBy(BitMasks.of(self));
-        isExiting |= BitMasks.contains(gossip.membersIn(Phase.EXITING), self);
+        isExiting |= BitMasks.contains(gossip.memberMaskIn(Phase.EXITING), self);
         return versionOrder == GossipModel.VersionOrder.BEFORE
                 || versionOrder == GossipModel.VersionOrder.CONCURRENT
                 || isUnseenBySender;
@@ -213,8 +213,8 @@ public final class ClusterDaemonModel {
                 ticksWithoutConvergence = 0;
                 advanceMemberStatuses();
             } else if (++ticksWithoutConvergence >= weaklyUpTicks) {
-                long joining =
-                        gossip.membersIn(Phase.JOINING) & ~gossip.unreachableFromAny(~gossip.membersIn(Phase.DOWN));
+                long joining = gossip.memberMaskIn(Phase.JOINING)
+                        & ~gossip.unreachableFromAny(~gossip.memberMaskIn(Phase.DOWN));
                 GossipModel next = gossip;
                 for (long remaining = joining; remaining != 0; remaining &= remaining - 1) {
                     next = next.withPhase(Long.numberOfTrailingZeros(remaining), Phase.WEAKLY_UP);
@@ -229,7 +229,7 @@ public final class ClusterDaemonModel {
     }
 
     private void terminateIfDowned() {
-        long down = gossip.membersIn(Phase.DOWN);
+        long down = gossip.memberMaskIn(Phase.DOWN);
         if (BitMasks.contains(down, self)) {
             long waiting = down & ~gossip.unreachableFromAny(-1) & ~gossip.seenByMask();
             isTerminated |= downTicks >= MAX_TICKS_WHILE_DOWN || waiting == 0;
@@ -239,12 +239,12 @@ public final class ClusterDaemonModel {
 
     private long leaderMaskAmong(long members) {
         long candidates =
-                members & ~gossip.membersIn(Phase.DOWN) & ~(gossip.unreachableFromAny(-1) & ~BitMasks.of(self));
+                members & ~gossip.memberMaskIn(Phase.DOWN) & ~(gossip.unreachableFromAny(-1) & ~BitMasks.of(self));
         long[] ranks = {
-            gossip.membersIn(Phase.UP, Phase.LEAVING),
-            gossip.membersIn(Phase.WEAKLY_UP),
-            gossip.membersIn(Phase.JOINING),
-            gossip.membersIn(Phase.EXITING)
+            gossip.memberMaskIn(Phase.UP, Phase.LEAVING),
+            gossip.memberMaskIn(Phase.WEAKLY_UP),
+            gossip.memberMaskIn(Phase.JOINING),
+            gossip.memberMaskIn(Phase.EXITING)
         };
         for (long rank : ranks) {
             if ((candidates & rank) != 0) {
@@ -270,31 +270,31 @@ public final class ClusterDaemonModel {
      * seen it instead.
      */
     boolean isConverged() {
-        long settled = gossip.membersIn(Phase.UP, Phase.LEAVING);
-        long needed = settled != 0 ? settled : gossip.membersIn(Phase.JOINING, Phase.WEAKLY_UP);
-        long unreachable = gossip.unreachableFromAny(~gossip.membersIn(Phase.DOWN)) & ~BitMasks.of(self);
+        long settled = gossip.memberMaskIn(Phase.UP, Phase.LEAVING);
+        long needed = settled != 0 ? settled : gossip.memberMaskIn(Phase.JOINING, Phase.WEAKLY_UP);
+        long unreachable = gossip.unreachableFromAny(~gossip.memberMaskIn(Phase.DOWN)) & ~BitMasks.of(self);
         return (needed & ~gossip.seenByMask() & ~exitingConfirmed) == 0
-                && (unreachable & ~exitingConfirmed & ~gossip.membersIn(Phase.DOWN, Phase.EXITING)) == 0;
+                && (unreachable & ~exitingConfirmed & ~gossip.memberMaskIn(Phase.DOWN, Phase.EXITING)) == 0;
     }
 
     private void advanceMemberStatuses() {
         GossipModel next = gossip;
         int upNumber = maxUpNumber();
-        for (long remaining = gossip.membersIn(Phase.JOINING, Phase.WEAKLY_UP);
+        for (long remaining = gossip.memberMaskIn(Phase.JOINING, Phase.WEAKLY_UP);
                 remaining != 0;
                 remaining &= remaining - 1) {
             next = next.withMemberUp(Long.numberOfTrailingZeros(remaining), ++upNumber);
         }
-        for (long remaining = gossip.membersIn(Phase.LEAVING); remaining != 0; remaining &= remaining - 1) {
+        for (long remaining = gossip.memberMaskIn(Phase.LEAVING); remaining != 0; remaining &= remaining - 1) {
             next = next.withPhase(Long.numberOfTrailingZeros(remaining), Phase.EXITING);
         }
-        long removed = (gossip.unreachableFromAny(-1) & gossip.membersIn(Phase.DOWN, Phase.EXITING))
-                | (exitingConfirmed & gossip.membersIn(Phase.EXITING));
+        long removed = (gossip.unreachableFromAny(-1) & gossip.memberMaskIn(Phase.DOWN, Phase.EXITING))
+                | (exitingConfirmed & gossip.memberMaskIn(Phase.EXITING));
         for (long remaining = removed; remaining != 0; remaining &= remaining - 1) {
             next = next.withoutMember(Long.numberOfTrailingZeros(remaining));
         }
         if (next != gossip) {
-            isExiting |= BitMasks.contains(next.membersIn(Phase.EXITING), self);
+            isExiting |= BitMasks.contains(next.memberMaskIn(Phase.EXITING), self);
             commitGossip(next);
         }
     }
@@ -309,6 +309,6 @@ public final class ClusterDaemonModel {
     }
 
     private boolean isDownOrExiting(int nodeIndex) {
-        return BitMasks.contains(gossip.membersIn(Phase.DOWN, Phase.EXITING), nodeIndex);
+        return BitMasks.contains(gossip.memberMaskIn(Phase.DOWN, Phase.EXITING), nodeIndex);
     }
 }

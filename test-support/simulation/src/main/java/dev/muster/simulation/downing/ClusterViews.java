@@ -25,7 +25,7 @@ public final class ClusterViews {
         SortedSet<NodeId> seen = new TreeSet<>();
         for (Phase phase : Phase.values()) {
             BitMasks.forEach(
-                    gossip.membersIn(phase),
+                    gossip.memberMaskIn(phase),
                     nodeIndex -> voters.add(Voter.of(nodeTable.nodeId(nodeIndex), phase, gossip.upNumber(nodeIndex))));
         }
         BitMasks.forEach(gossip.seenByMask(), nodeIndex -> seen.add(nodeTable.nodeId(nodeIndex)));

@@ -316,7 +316,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
                 && running.stream()
                         .allMatch(node -> node.hasLease()
                                 && node.daemon.gossip().members() == expectedMembers
-                                && node.daemon.gossip().membersIn(Phase.UP) == expectedMembers)
+                                && node.daemon.gossip().memberMaskIn(Phase.UP) == expectedMembers)
                 && Long.bitCount(served) == shards.shardCount();
     }
 

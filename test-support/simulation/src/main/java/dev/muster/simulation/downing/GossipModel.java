@@ -61,12 +61,12 @@ public final class GossipModel {
 
     // ---- queries
 
-    public long membersIn(Phase phase) {
+    public long memberMaskIn(Phase phase) {
         return byPhase[phase.ordinal()];
     }
 
-    public long membersIn(Phase first, Phase other) {
-        return membersIn(first) | membersIn(other);
+    public long memberMaskIn(Phase first, Phase other) {
+        return memberMaskIn(first) | memberMaskIn(other);
     }
 
     public long members() {
@@ -88,7 +88,7 @@ public final class GossipModel {
 
     Phase phase(int nodeIndex) {
         for (Phase phase : PHASES) {
-            if (BitMasks.contains(membersIn(phase), nodeIndex)) {
+            if (BitMasks.contains(memberMaskIn(phase), nodeIndex)) {
                 return phase;
             }
         }

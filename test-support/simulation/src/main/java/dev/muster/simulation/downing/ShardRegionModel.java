@@ -59,7 +59,7 @@ final class ShardRegionModel {
 
     /** Returns whether this node is the oldest up or leaving member in the given gossip. */
     boolean isCoordinator(GossipModel gossip) {
-        long candidates = gossip.membersIn(Phase.UP, Phase.LEAVING);
+        long candidates = gossip.memberMaskIn(Phase.UP, Phase.LEAVING);
         for (long remaining = candidates; remaining != 0; remaining &= remaining - 1) {
             if (gossip.upNumber(Long.numberOfTrailingZeros(remaining)) < gossip.upNumber(self)) {
                 return false;
@@ -81,7 +81,7 @@ final class ShardRegionModel {
                     home == CoordinatorStateModel.UNASSIGNED || (!gossip.isMember(home) && haveUnfencedLeasesExpired);
             if (needsHost) {
                 assignShard(gossip, shard);
-            } else if (BitMasks.contains(gossip.membersIn(Phase.LEAVING, Phase.EXITING), home)) {
+            } else if (BitMasks.contains(gossip.memberMaskIn(Phase.LEAVING, Phase.EXITING), home)) {
                 sender.accept(new PekkoMessage.HandOffShard(shard, shards.assignmentEpoch(shard)), home);
             } else if (gossip.isMember(home)) {
                 sender.accept(new PekkoMessage.HostShard(shard, shards.assignmentEpoch(shard)), home);
@@ -99,7 +99,7 @@ final class ShardRegionModel {
 
     /** Assigns a shard to one of the reachable up members, which is selected by the shard number. */
     private void assignShard(GossipModel gossip, int shard) {
-        long hosts = gossip.membersIn(Phase.UP) & ~gossip.unreachableFromAny(gossip.members());
+        long hosts = gossip.memberMaskIn(Phase.UP) & ~gossip.unreachableFromAny(gossip.members());
         int skipped = Long.bitCount(hosts) == 0 ? 0 : shard % Long.bitCount(hosts);
         for (int each = 0; each < skipped; each++) {
             hosts &= hosts - 1;

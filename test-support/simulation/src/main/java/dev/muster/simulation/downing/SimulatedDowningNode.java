@@ -388,7 +388,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     public String toString() {
         return "\n    " + nodeIndex + (isTerminated ? " terminated" : hasLease() ? " leased" : "") + " hosts "
                 + Long.toBinaryString(hostedShardsMask()) + ": " + daemon.gossip()
-                + (BitMasks.contains(daemon.gossip().membersIn(Phase.UP), nodeIndex) ? "" : " not up")
+                + (BitMasks.contains(daemon.gossip().memberMaskIn(Phase.UP), nodeIndex) ? "" : " not up")
                 + (formationDriver == null ? "" : " " + formationDriver);
     }
 }

@@ -157,7 +157,7 @@ final class ExploredCluster {
         }
     }
 
-    // ---- rounds
+    // Time advances in alternating phases of lease renewal and membership changes.
 
     /**
      * Advances the simulation by one phase and checks that no shard can have two owners. Calls alternate between
@@ -278,7 +278,7 @@ final class ExploredCluster {
                 boolean isReassigned = coordinator != oldOwner
                         && isAlive(coordinator)
                         && nodes[coordinator].reassignableAtNanos[oldOwner] <= nowNanos
-                        && BitMasks.contains(coordinatorGossip.membersIn(Phase.UP, Phase.LEAVING), coordinator);
+                        && BitMasks.contains(coordinatorGossip.memberMaskIn(Phase.UP, Phase.LEAVING), coordinator);
                 for (int newOwner = 0; isReassigned && newOwner < nodeTable.nodeCount; newOwner++) {
                     if (newOwner != oldOwner && coordinatorGossip.isMember(newOwner) && hasLease(newOwner)) {
                         throw new DowningViolationException("nodes " + oldOwner + " and " + newOwner

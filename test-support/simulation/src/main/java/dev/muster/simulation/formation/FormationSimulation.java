@@ -15,8 +15,9 @@ import java.util.stream.IntStream;
  * never exist at the same instant, and all nodes must be in one cluster within {@link #SETTLE_TIMEOUT_NANOS} after the
  * faults end.
  *
- * <p>The generated faults stay within what the protocol guarantees to tolerate: either each partition lasts at most
- * half of {@code confirmWithin}, or partitions last longer but no node restarts until they have healed.
+ * <p>The generated faults stay within what the protocol guarantees to tolerate: each partition lasts at most half of
+ * {@code confirmWithin}, or partitions last longer but no node restarts until they have healed, or a single partition
+ * isolates the founding node for 3 to 10 s while other nodes may restart.
  */
 public final class FormationSimulation {
     /**

@@ -68,26 +68,28 @@ final class LifeguardExperiment {
      */
     static ExperimentReport run(SimOptions options) {
         ExperimentReport report = new ExperimentReport();
-        Map<SwimVariant, Measurements> thresholds = new EnumMap<>(SwimVariant.class);
-        Map<SwimVariant, Measurements> intervals = new EnumMap<>(SwimVariant.class);
-        Map<SwimVariant, Measurements> slows = new EnumMap<>(SwimVariant.class);
+        Map<SwimVariant, Measurements> singleHangResults = new EnumMap<>(SwimVariant.class);
+        Map<SwimVariant, Measurements> repeatedHangResults = new EnumMap<>(SwimVariant.class);
+        Map<SwimVariant, Measurements> cpuStarvationResults = new EnumMap<>(SwimVariant.class);
         for (SwimVariant variant : SwimVariant.values()) {
             String name = "lifeguard." + variant.name().toLowerCase(Locale.ROOT);
-            thresholds.put(variant, measureWithNodesHangingOnce(variant, options.firstSeed(), options.seedsOr(3)));
+            singleHangResults.put(
+                    variant, measureWithNodesHangingOnce(variant, options.firstSeed(), options.seedsOr(3)));
             printDetectionTimes(
                     report,
                     name + ".first-seconds",
-                    measurementsOf(thresholds, variant).firstDetection());
+                    measurementsOf(singleHangResults, variant).firstDetection());
             printDetectionTimes(
                     report,
                     name + ".full-seconds",
-                    measurementsOf(thresholds, variant).fullDissemination());
-            intervals.put(variant, measureWithNodesHangingRepeatedly(variant, options.firstSeed(), 1));
-            printFalsePositivesAndTraffic(report, name + ".interval", measurementsOf(intervals, variant));
-            slows.put(variant, measureWithCpuStarvedNodes(variant, options.firstSeed(), options.seedsOr(3)));
-            printFalsePositivesAndTraffic(report, name + ".slow", measurementsOf(slows, variant));
+                    measurementsOf(singleHangResults, variant).fullDissemination());
+            repeatedHangResults.put(variant, measureWithNodesHangingRepeatedly(variant, options.firstSeed(), 1));
+            printFalsePositivesAndTraffic(report, name + ".interval", measurementsOf(repeatedHangResults, variant));
+            cpuStarvationResults.put(
+                    variant, measureWithCpuStarvedNodes(variant, options.firstSeed(), options.seedsOr(3)));
+            printFalsePositivesAndTraffic(report, name + ".slow", measurementsOf(cpuStarvationResults, variant));
         }
-        checkTargets(report, thresholds, intervals, slows);
+        checkTargets(report, singleHangResults, repeatedHangResults, cpuStarvationResults);
         return report;
     }
 
@@ -112,14 +114,16 @@ final class LifeguardExperiment {
      */
     private static void checkTargets(
             ExperimentReport report,
-            Map<SwimVariant, Measurements> thresholds,
-            Map<SwimVariant, Measurements> intervals,
-            Map<SwimVariant, Measurements> slows) {
-        Measurements swim = measurementsOf(thresholds, SwimVariant.SWIM);
-        Measurements muster = measurementsOf(thresholds, SwimVariant.MUSTER);
-        double swimLoad = measurementsOf(intervals, SwimVariant.SWIM).ratePerNodePerSecond("packets");
-        double musterLoad = measurementsOf(intervals, SwimVariant.MUSTER).ratePerNodePerSecond("packets");
-        double musterSlow = measurementsOf(slows, SwimVariant.MUSTER).count("false-alarms");
+            Map<SwimVariant, Measurements> singleHangResults,
+            Map<SwimVariant, Measurements> repeatedHangResults,
+            Map<SwimVariant, Measurements> cpuStarvationResults) {
+        Measurements swim = measurementsOf(singleHangResults, SwimVariant.SWIM);
+        Measurements muster = measurementsOf(singleHangResults, SwimVariant.MUSTER);
+        double swimLoad = measurementsOf(repeatedHangResults, SwimVariant.SWIM).ratePerNodePerSecond("packets");
+        double musterLoad =
+                measurementsOf(repeatedHangResults, SwimVariant.MUSTER).ratePerNodePerSecond("packets");
+        double musterSlow =
+                measurementsOf(cpuStarvationResults, SwimVariant.MUSTER).count("false-alarms");
         report.printAndRequireNear(
                 "lifeguard.target.swim-first-median", swim.firstDetection().percentileSeconds(50), 12.44, 0.05);
         report.printAndRequireNear(
@@ -131,7 +135,7 @@ final class LifeguardExperiment {
                 "lifeguard.target.muster-first-p99", muster.firstDetection().percentileSeconds(99), 12);
         report.printAndRequireAtMost(
                 "lifeguard.target.muster-false-alarms-at-healthy",
-                measurementsOf(intervals, SwimVariant.MUSTER).count("false-alarms-at-healthy"),
+                measurementsOf(repeatedHangResults, SwimVariant.MUSTER).count("false-alarms-at-healthy"),
                 0);
         double blocks = muster.count("blocks");
         report.recordFailureUnless(
@@ -142,15 +146,21 @@ final class LifeguardExperiment {
                         + "full detections were " + muster.firstDetection().count() + " and "
                         + muster.fullDissemination().count());
         report.recordFailureUnless(
-                measurementsOf(slows, SwimVariant.SWIM).count("false-alarms") > 0,
+                measurementsOf(cpuStarvationResults, SwimVariant.SWIM).count("false-alarms") > 0,
                 "plain SWIM must produce false positives in the slow scenario");
         report.printAndRequireAtMost(
                 "lifeguard.target.slow-false-alarms-to-swim",
-                musterSlow / Math.max(1, measurementsOf(slows, SwimVariant.SWIM).count("false-alarms")),
+                musterSlow
+                        / Math.max(
+                                1,
+                                measurementsOf(cpuStarvationResults, SwimVariant.SWIM)
+                                        .count("false-alarms")),
                 0.1);
         report.printAndRequireAtMost(
                 "lifeguard.target.slow-false-alarms-beyond-lifeguard",
-                musterSlow - measurementsOf(slows, SwimVariant.LIFEGUARD).count("false-alarms"),
+                musterSlow
+                        - measurementsOf(cpuStarvationResults, SwimVariant.LIFEGUARD)
+                                .count("false-alarms"),
                 0);
         report.printAndRequireAtMost("lifeguard.target.muster-packets-to-swim", musterLoad / swimLoad, 1.25);
     }

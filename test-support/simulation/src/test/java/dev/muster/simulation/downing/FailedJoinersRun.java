@@ -76,8 +76,8 @@ final class FailedJoinersRun {
     private void crashUnlessUp(int newcomer) {
         world.findNodeAt(newcomer)
                 .filter(node -> world.runningNodes().stream()
-                        .noneMatch(
-                                other -> BitMasks.contains(other.daemon.gossip().membersIn(Phase.UP), node.nodeIndex)))
+                        .noneMatch(other ->
+                                BitMasks.contains(other.daemon.gossip().memberMaskIn(Phase.UP), node.nodeIndex)))
                 .ifPresent(node -> {
                     failedJoiners += node.daemon.isMember() ? 1 : 0;
                     world.crash(node);
