@@ -82,6 +82,7 @@ class NodeTest {
 
     @Test
     void remembered_entities_are_reactivated_without_a_request() {
+        Riser.ACTIVATIONS.set(0);
         try (Node node = risers().start()) {
             assertThat(node.entity(Riser.class, "r").await(new Riser.Rise())).isEqualTo(1);
         }
@@ -327,7 +328,7 @@ class NodeTest {
                     .isInstanceOf(StartFailure.class)
                     .hasMessageContaining("keeps its events in the journal " + there + " (identity ")
                     .hasMessageContaining("but this node in " + here + " (identity ")
-                    .hasMessageContaining("give all nodes on this machine the same data directory (muster.data)");
+                    .hasMessageContaining("give all nodes on this machine the same data directory (muster.data; a relative path");
             try (Node friend = stranger.data(there).start()) {
                 assertThat(friend.membership().members()).hasSize(2);
             }

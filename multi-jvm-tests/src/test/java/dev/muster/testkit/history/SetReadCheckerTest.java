@@ -72,7 +72,7 @@ class SetReadCheckerTest {
         history.put(1, 2, "a", "x").remove(3, 4, "a", "x").elements(5, 6, "b", "x");
 
         assertViolated(verdict(LINEARIZABLE))
-                .contains("resurrected: element x", "in #3", "out in #2", "last add is #1");
+                .contains("resurrected: element x", "in #3", "absent after #2", "last add is #1");
     }
 
     @Test
@@ -80,7 +80,7 @@ class SetReadCheckerTest {
         history.put(1, 2, "a", "x").unknown(3, 4, "a", new Operation.SetRemove("s", "x"));
         history.elements(5, 6, "b").elements(7, 8, "b", "x");
 
-        assertViolated(verdict(LINEARIZABLE)).contains("resurrected: element x", "out in #3");
+        assertViolated(verdict(LINEARIZABLE)).contains("resurrected: element x", "absent after #3");
     }
 
     @Test
