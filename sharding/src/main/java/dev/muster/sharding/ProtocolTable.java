@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.release.RolloutCheck;
 import dev.muster.sharding.schema.EntitySchema;
@@ -29,6 +30,20 @@ public final class ProtocolTable {
 
     private final Map<String, TypeProtocol> types;
     private final List<String> entries;
+
+    static {
+        EntityTypeAccess.install(new EntityTypeAccess() {
+            @Override
+            public TypeProtocol protocolOf(ProtocolTable table, String typeName) {
+                return table.protocolOf(typeName);
+            }
+
+            @Override
+            public EntityBehavior newBehavior(EntityType<?> type) {
+                return type.newBehavior();
+            }
+        });
+    }
 
     private ProtocolTable(Map<String, TypeProtocol> types) {
         this.types = types;

@@ -21,6 +21,7 @@ import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.storage.JournalActor;
 import dev.muster.sharding.storage.RebuildLimiter;
+import dev.muster.sharding.threads.EntityThreads;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
@@ -127,8 +128,12 @@ final class ReleaseHost<E extends Entity<E>> {
                 NOWHERE,
                 ReplyRetention.DEFAULT,
                 rebuildLimiter);
-        this.entities =
-                new LocalEntities(kit.system().classicSystem(), typeContext, NodeLease.of(kit.system()), "here");
+        this.entities = new LocalEntities(
+                kit.system().classicSystem(),
+                typeContext,
+                EntityThreads.of(kit.system()),
+                NodeLease.of(kit.system())::isValid,
+                "here");
         this.owner = ((ExtendedActorSystem) kit.system().classicSystem())
                 .systemActorOf(Props.create(Owner.class, Owner::new), "release-" + UUID.randomUUID());
         this.host = new ShardHost(entities, 1, owner);

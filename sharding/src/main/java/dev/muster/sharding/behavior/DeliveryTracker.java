@@ -371,14 +371,14 @@ public final class DeliveryTracker {
      * Returns the earliest time at which the committed messages and reminders require the entity to be active, or
      * {@link WakeupSchedule#NEVER} if there are none.
      */
-    public long nextWakeupMillis(long nowMillis) {
+    public long nextWakeupMillis(long nowMillis, long nowNanos) {
         Reminders reminders = reminders();
         Outbox outbox = outbox();
         long wakeMillis = reminders == null ? WakeupSchedule.NEVER : reminders.nextAttemptMillis();
         if (outbox == null || outbox.size() == 0) {
             return wakeMillis;
         }
-        long backoffNanos = outbox.nanosUntilNextRetry(System.nanoTime());
+        long backoffNanos = outbox.nanosUntilNextRetry(nowNanos);
         long backoffMillis = backoffNanos == Long.MAX_VALUE ? 0 : TimeUnit.NANOSECONDS.toMillis(backoffNanos);
         return Math.min(wakeMillis, nowMillis + OUTBOX_WAKEUP_MILLIS + backoffMillis);
     }

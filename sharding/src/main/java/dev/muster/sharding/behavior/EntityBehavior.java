@@ -139,7 +139,11 @@ public final class EntityBehavior {
 
     /** Returns the node's registry of stuck workflows. */
     public StuckWorkflows stuckWorkflows() {
-        return Objects.requireNonNull(environment).stuckWorkflows();
+        return environment().stuckWorkflows();
+    }
+
+    public EntityEnvironment environment() {
+        return Objects.requireNonNull(environment);
     }
 
     public String id() {

@@ -2,7 +2,10 @@ package dev.muster.sharding.behavior;
 
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.request.EntityName;
 import java.time.Instant;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The services that an entity gets from its host, such as references to other entities and the clock. A node and the
@@ -29,4 +32,19 @@ public interface EntityEnvironment {
      * own handler.
      */
     Object currentThread();
+
+    /**
+     * Passes the outcome of a workflow's call to an external service on to {@code receiver}. A simulation may delay it,
+     * or replace a success with a failure, as when a response is lost.
+     *
+     * @param step the name of the step that made the call
+     */
+    default void deliverCallOutcome(
+            EntityName workflow,
+            String step,
+            @Nullable Object value,
+            @Nullable Throwable failure,
+            BiConsumer<@Nullable Object, @Nullable Throwable> receiver) {
+        receiver.accept(value, failure);
+    }
 }

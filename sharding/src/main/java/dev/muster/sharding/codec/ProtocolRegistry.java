@@ -24,7 +24,7 @@ public final class ProtocolRegistry implements Extension {
     /** The largest message that fits in one frame, which is the limit of nodes that cannot receive chunked messages. */
     private final int maxUnchunkedBytes;
 
-    private ProtocolRegistry(Config config) {
+    public ProtocolRegistry(Config config) {
         long frameBytes = config.hasPath(FRAME_SIZE_KEY) ? config.getBytes(FRAME_SIZE_KEY) : WireCodec.MAX_VALUE_BYTES;
         this.limit = MessageLimit.fromConfig(config);
         this.maxUnchunkedBytes = (int)

@@ -379,6 +379,11 @@ public final class Outbox {
         return unansweredCount() - (unsettled.containsKey(number) && !repliedNumbers.contains(number) ? 1 : 0);
     }
 
+    /** Returns the messages that may still be resent, oldest first. */
+    public List<OutgoingMessage> unsettledMessages() {
+        return List.copyOf(unsettled.values());
+    }
+
     /** Returns the number of unsettled messages, including those whose reply has arrived but is not stored yet. */
     public int size() {
         return unsettled.size();

@@ -3,6 +3,7 @@ package dev.muster.sharding.delivery;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.delivery.WakeupEntries.Entry;
+import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,6 +50,7 @@ public final class WakeupScheduleActor extends AbstractPersistentActor {
      */
     private static final Duration FLUSH_DELAY = Duration.ofSeconds(1);
 
+    private final Platform platform = Platform.of(getContext().getSystem());
     private final String typeName;
     private final int shard;
     private final Consumer<String> activator;
@@ -250,7 +252,7 @@ public final class WakeupScheduleActor extends AbstractPersistentActor {
 
     /** Activates the entities that are due, as long as permits are available. */
     private void activateDueEntities() {
-        long nowMillis = System.currentTimeMillis();
+        long nowMillis = platform.currentTimeMillis();
         releaseUnusedPermits(nowMillis);
         while (schedule.nextWakeupMillis() <= nowMillis && activationPermits.tryAcquire()) {
             heldPermits++;
@@ -276,7 +278,7 @@ public final class WakeupScheduleActor extends AbstractPersistentActor {
         }
         long nextMillis = schedule.nextWakeupMillis();
         if (nextMillis != WakeupSchedule.NEVER) {
-            long delayMillis = Math.max(MIN_TICK_DELAY.toMillis(), nextMillis - System.currentTimeMillis());
+            long delayMillis = Math.max(MIN_TICK_DELAY.toMillis(), nextMillis - platform.currentTimeMillis());
             tickTimer =
                     sendToSelfAfter(Duration.ofMillis(Math.min(delayMillis, MAX_TICK_DELAY.toMillis())), Signal.TICK);
         }
@@ -298,7 +300,7 @@ public final class WakeupScheduleActor extends AbstractPersistentActor {
         writesSinceSnapshot = 0;
         List<Entry> entries = new ArrayList<>(schedule.allEntries());
         entries.removeIf(entry -> unstoredUpdateCounts.containsKey(entry.entityId()));
-        long nowMillis = System.currentTimeMillis();
+        long nowMillis = platform.currentTimeMillis();
         unstoredUpdateCounts.keySet().forEach(entityId -> entries.add(new Entry(entityId, nowMillis)));
         saveSnapshot(new WakeupEntries(typeName, entries));
     }

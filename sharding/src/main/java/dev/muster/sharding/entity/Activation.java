@@ -15,6 +15,7 @@ import dev.muster.sharding.request.SettlementQueryKey;
 import dev.muster.sharding.storage.EntityStorage;
 import dev.muster.sharding.storage.EntityStorage.Report;
 import dev.muster.sharding.storage.EntityStorage.Result;
+import dev.muster.sharding.threads.Platform;
 import dev.muster.sharding.threads.ThreadProgress;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -162,7 +163,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     }
 
     /** Describes what the entity is doing, for the message of an ask timeout. Thread safe; the result may be stale. */
-    String describeProgress() {
+    public String describeProgress() {
         return switch (state) {
             case INACTIVE, REGISTERING, RECOVERING -> "the entity is being activated";
             case ACTIVE -> "the entity is handling earlier requests, or its handler is blocked";
@@ -238,6 +239,25 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     /** Enqueues a message in this mailbox after a delay. */
     Cancellable tellAfter(Duration delay, Object message) {
         return entities.scheduleOnce(delay, () -> tell(message));
+    }
+
+    Platform platform() {
+        return entities.platform();
+    }
+
+    /** Returns whether the entity could be evicted to make room for another. Must be called between two inputs. */
+    public boolean canPassivateEarly() {
+        return isEvictable() && !shard.isRemembered();
+    }
+
+    /** Passivates the entity once it has handled its queued messages. Thread safe. */
+    public void requestPassivation() {
+        tell(LifecycleCommand.PASSIVATE);
+    }
+
+    /** Returns the entity's behavior, or null if it has no instance. Must be called between two inputs. */
+    public @Nullable EntityBehavior currentBehavior() {
+        return instance == null ? null : instance.behavior();
     }
 
     DeliveryProgress deliveryProgress() {
@@ -408,7 +428,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
 
     private void drainBacklog() {
         while (backlog != null && state == State.ACTIVE) {
-            RequestDelivery next = backlog.poll(System.nanoTime());
+            RequestDelivery next = backlog.poll(platform().nanoTime());
             if (next == null) {
                 backlog = backlog.isFinished() ? null : backlog;
                 return;
@@ -423,11 +443,11 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         if (backlog == null) {
             handle(message);
         } else if (message instanceof RequestDelivery delivery && delivery.isFromCaller()) {
-            if (!backlog.add(delivery, System.nanoTime())) {
+            if (!backlog.add(delivery, platform().nanoTime())) {
                 entities.rejector().rejectOverloaded(delivery, backlog.size());
             }
         } else if (message == backlog) {
-            backlog.tick(System.nanoTime());
+            backlog.tick(platform().nanoTime());
             tellAfter(Backlog.TICK_INTERVAL, backlog);
             if (requireInstance().hasLease()) {
                 requireInstance()
@@ -442,7 +462,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     /** Keeps a request that has to wait at the head of the backlog. */
     void blockInBacklog(RequestDelivery delivery, WriteBlockedException blocked) {
         if (backlog == null) {
-            long nowNanos = System.nanoTime();
+            long nowNanos = platform().nanoTime();
             backlog = new Backlog(
                     entities.typeContext().settings().askTimeout(),
                     entities.maxQueuedRequests(),
@@ -510,7 +530,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
 
     /** Returns false if a stored message has failed before and must not be tried again yet. */
     boolean admitMessageAttempt(OutboxMessageKey key) {
-        return failedMessages == null || failedMessages.admit(key, System.nanoTime());
+        return failedMessages == null || failedMessages.admit(key, platform().nanoTime());
     }
 
     private void stashMessage(Object message) {
@@ -594,7 +614,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
      */
     private @Nullable Throwable startOrBackOff(String trace) {
         FailureStreak streak = entities.restartTracker().failureStreak(id);
-        long nowNanos = System.nanoTime();
+        long nowNanos = platform().nanoTime();
         if (!streak.canRestart(nowNanos)) {
             startBackoff(
                     streak, nowNanos, shouldBeRemembered() ? LifecycleCommand.ACTIVATE : LifecycleCommand.END_BACKOFF);
@@ -694,7 +714,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
             backlog.unblock();
         }
         if (failedMessages != null) {
-            failedMessages.onRestarted(System.nanoTime());
+            failedMessages.onRestarted(platform().nanoTime());
         }
         MessageRelay relay = requireInstance().relayIfPresent();
         if (relay != null && relay.hasWorkNow()) {
@@ -744,7 +764,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     }
 
     private void deactivateAfterFailure() {
-        long nowNanos = System.nanoTime();
+        long nowNanos = platform().nanoTime();
         FailureStreak streak = entities.restartTracker().recordFailure(id, nowNanos);
         retryWakeupLater();
         deactivate();
@@ -765,7 +785,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
             rejectQueuedIfStartFailed(createAndRecoverInstance(TraceContext.NONE));
             return;
         }
-        long nowNanos = System.nanoTime();
+        long nowNanos = platform().nanoTime();
         FailureStreak streak = entities.restartTracker().recordFailure(id, nowNanos);
         isOnFailureStreak = true;
         retryWakeupLater();
@@ -855,7 +875,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         }
         pendingPassivation = command;
         if (backlog != null) { // Passivation continues once the backlog is empty.
-            backlog.startHandOffGracePeriod(System.nanoTime());
+            backlog.startHandOffGracePeriod(platform().nanoTime());
             return;
         }
         // If delivery progress must be stored first, passivation continues once the write has committed.
@@ -876,7 +896,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     }
 
     private boolean isPastStopDeadline() {
-        return shard.stoppingForNanos(System.nanoTime())
+        return shard.stoppingForNanos(platform().nanoTime())
                 >= entities.typeContext().settings().stopDeadline().toNanos();
     }
 

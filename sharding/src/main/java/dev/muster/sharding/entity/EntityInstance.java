@@ -1,6 +1,5 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.BehaviorOutput;
@@ -50,7 +49,6 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     private final EntityBehavior behavior;
     private final Activation activation;
     private final EntityStorage storage;
-    private final NodeLease lease;
     /**
      * The input being handled: a {@link RequestDelivery}, whose sender may be waiting for a reply, or an internal input
      * such as {@link TimerFired}.
@@ -77,7 +75,6 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         this.entities = entities;
         this.activation = activation;
         this.storage = storage;
-        this.lease = entities.lease();
         this.behavior = entities.typeContext().createBehavior(activation.entityId());
         behavior.handlers()
                 .attachTaggedReplyHandler(
@@ -160,7 +157,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     /** Returns whether this node holds a valid lease, without which the entity must not act. */
     boolean hasLease() {
-        return lease.isValid();
+        return entities.hasLease();
     }
 
     /** Performs the outputs of an input that has no caller, such as a timer, a pipe result or a reminder. */
@@ -197,7 +194,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         }
         observation.onWriteCommitted();
         performOutputs(observation.runInScope(behavior::onWriteCommitted));
-        if (relay != null && lease.isValid()) {
+        if (relay != null && entities.hasLease()) {
             relay.sendPending();
         }
     }
@@ -390,7 +387,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     }
 
     private void performIfLeaseValid(List<BehaviorOutput> outputs) {
-        if (!lease.isValid()) {
+        if (!entities.hasLease()) {
             isHandlingStoredWork = false;
             endObservation(Result.REFUSED, null);
             entities.rejector()

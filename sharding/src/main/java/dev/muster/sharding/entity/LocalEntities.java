@@ -1,20 +1,21 @@
 package dev.muster.sharding.entity;
 
-import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.codec.ShardingStats;
 import dev.muster.sharding.observation.EntityTypeObserver;
 import dev.muster.sharding.observation.Observers;
 import dev.muster.sharding.storage.EntityStorage;
 import dev.muster.sharding.storage.TypeStorage;
-import dev.muster.sharding.threads.BlockingCalls;
+import dev.muster.sharding.threads.EntityExecutor;
 import dev.muster.sharding.threads.EntityThreads;
+import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Cancellable;
@@ -34,10 +35,11 @@ public final class LocalEntities {
     private final ActorSystem system;
     private final Executor executor;
     private final ExecutionContext entityDispatcher;
-    private final BlockingCalls blockingCalls;
+    private final EntityExecutor threads;
+    private final Platform platform;
     private final EntityTypeContext typeContext;
     private final TypeStorage storage;
-    private final NodeLease lease;
+    private final BooleanSupplier hasLease;
     private final String nodeAddress;
     private final EntityTypeObserver observer;
     private final ShardingStats counters;
@@ -48,24 +50,35 @@ public final class LocalEntities {
     private final PassivationPolicy<Activation> passivation;
     private final Semaphore wakeupPermits = new Semaphore(MAX_CONCURRENT_WAKEUPS);
     private final Set<ShardHost> stoppingShards = ConcurrentHashMap.newKeySet();
-    private volatile long coarseNanos = System.nanoTime();
+    private volatile long coarseNanos;
 
-    public LocalEntities(ActorSystem system, EntityTypeContext typeContext, NodeLease lease, String nodeAddress) {
+    /**
+     * Creates the services for one entity type.
+     *
+     * @param hasLease returns whether the node's lease is valid at this moment
+     */
+    public LocalEntities(
+            ActorSystem system,
+            EntityTypeContext typeContext,
+            EntityExecutor threads,
+            BooleanSupplier hasLease,
+            String nodeAddress) {
         this.nodeAddress = nodeAddress;
         this.observer = Observers.of(system).forEntityType(typeContext.typeName());
         this.system = system;
-        EntityThreads threads = EntityThreads.of(system);
+        this.platform = Platform.of(system);
+        this.coarseNanos = platform.nanoTime();
+        this.threads = threads;
         this.executor = threads.executor();
         this.entityDispatcher = system.dispatchers().lookup(EntityThreads.DISPATCHER);
-        this.blockingCalls = threads.blockingCalls(typeContext.typeName());
         this.typeContext = typeContext;
         this.storage = typeContext.createStorage();
-        this.lease = lease;
+        this.hasLease = hasLease;
         this.counters = ShardingStats.of(system);
         this.maxQueuedRequests =
                 Math.max(DEFAULT_MAX_QUEUED_REQUESTS, typeContext.settings().heldMessages());
         this.restartTracker = new RestartTracker(typeContext.settings().restartBackoff());
-        this.rejector = new RequestRejector(counters, restartTracker);
+        this.rejector = new RequestRejector(counters, restartTracker, platform);
         this.inputDispatcher = new InputDispatcher(typeContext, counters, rejector);
         this.passivation = new PassivationPolicy<>(PassivationLimits.of(typeContext.settings()), coarseNanos);
     }
@@ -75,8 +88,12 @@ public final class LocalEntities {
     }
 
     /** Returns the node lease, without which no entity may act. */
-    NodeLease lease() {
-        return lease;
+    Platform platform() {
+        return platform;
+    }
+
+    boolean hasLease() {
+        return hasLease.getAsBoolean();
     }
 
     String nodeAddress() {
@@ -101,8 +118,8 @@ public final class LocalEntities {
         return executor;
     }
 
-    BlockingCalls blockingCalls() {
-        return blockingCalls;
+    Runnable startBlockingCall(Runnable call) {
+        return threads.startBlockingCall(typeContext.typeName(), call);
     }
 
     Cancellable scheduleOnce(Duration delay, Runnable task) {
@@ -141,7 +158,7 @@ public final class LocalEntities {
         return maxQueuedRequests;
     }
 
-    /** Returns the time of the last tick, which is a cheap approximation of {@code System.nanoTime()}. */
+    /** Returns the time of the last tick, which is a cheap approximation of {@link Platform#nanoTime}. */
     long coarseNanos() {
         return coarseNanos;
     }
@@ -184,7 +201,7 @@ public final class LocalEntities {
         List<Activation> evicted;
         synchronized (passivation) {
             entry = passivation.add(activation);
-            evicted = passivation.evictOverCapacity(System.nanoTime());
+            evicted = passivation.evictOverCapacity(platform.nanoTime());
         }
         evicted.forEach(other -> other.tell(LifecycleCommand.EVICT));
         return entry;

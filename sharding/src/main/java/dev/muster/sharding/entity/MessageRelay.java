@@ -19,7 +19,6 @@ import dev.muster.sharding.request.ReplyStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,7 +74,7 @@ final class MessageRelay {
         this.tracker = new DeliveryTracker(
                 typeContext.protocol(),
                 typeContext.retention(),
-                ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE / 2));
+                activation.platform().random().nextLong(1, Long.MAX_VALUE / 2));
         this.reminders = new ReminderSchedule(activation, tracker);
         this.self = new EntityName(typeContext.typeName(), activation.entityId());
         this.isRecovered = activation.isActive();
@@ -138,7 +137,7 @@ final class MessageRelay {
     /** Starts the settlement queries and deliveries that can unblock a write. */
     void startUnblocking(WriteBlockedException blocked) {
         if (blocked.isErasure()) {
-            lastErasureAttemptNanos = System.nanoTime();
+            lastErasureAttemptNanos = activation.platform().nanoTime();
         }
         sendPending();
     }
@@ -167,7 +166,8 @@ final class MessageRelay {
     void sendPending() {
         Outbox outbox = tracker.outbox();
         if (outbox != null) {
-            for (OutgoingMessage message : outbox.takeMessagesToSend(System.nanoTime())) {
+            for (OutgoingMessage message :
+                    outbox.takeMessagesToSend(activation.platform().nanoTime())) {
                 typeContext
                         .outboxSender()
                         .send(message, outbox.deduplicationKeyOf(message, self))
@@ -187,7 +187,7 @@ final class MessageRelay {
     }
 
     private void sendSettlementQueries(Inbox inbox) {
-        if (inbox.isDraining() && System.nanoTime() - lastErasureAttemptNanos > ERASURE_TIMEOUT_NANOS) {
+        if (inbox.isDraining() && activation.platform().nanoTime() - lastErasureAttemptNanos > ERASURE_TIMEOUT_NANOS) {
             inbox.stopDraining();
         }
         for (HandledMessage handled : inbox.takeSendersToQuery()) {
@@ -200,7 +200,7 @@ final class MessageRelay {
     }
 
     private void scheduleNextAttempt(Outbox outbox) {
-        long delayNanos = outbox.nanosUntilNextRetry(System.nanoTime());
+        long delayNanos = outbox.nanosUntilNextRetry(activation.platform().nanoTime());
         if (outbox.hasUnstoredSettlements()) {
             delayNanos = Math.min(delayNanos, PROGRESS_FLUSH_DELAY.toNanos());
         }
@@ -210,7 +210,7 @@ final class MessageRelay {
     }
 
     private void scheduleTick(long delayNanos) {
-        long atNanos = System.nanoTime() + delayNanos;
+        long atNanos = activation.platform().nanoTime() + delayNanos;
         if (!isTickScheduled || atNanos - nextTickNanos < 0) {
             isTickScheduled = true;
             nextTickNanos = atNanos;
@@ -264,8 +264,8 @@ final class MessageRelay {
     void onDeliveryFailed(Outbox outbox, OutgoingMessage message, Throwable failure) {
         int failures = outbox.onSendFailed(
                 message,
-                System.nanoTime(),
-                ThreadLocalRandom.current().nextDouble(),
+                activation.platform().nanoTime(),
+                activation.platform().random().nextDouble(),
                 ErasureDeadlockProbes.parseProbes(failure instanceof Overloaded ? failure.getMessage() : null));
         if (failures == FAILURES_BEFORE_WARNING) {
             LOG.warn(

@@ -36,7 +36,7 @@ record NodePipeSink(
 
     @Override
     public Runnable runBlocking(Runnable work) {
-        return entities.blockingCalls().start(() -> {
+        return entities.startBlockingCall(() -> {
             EntityMdc mdc = EntityMdc.enter(activation);
             try {
                 runInSpan(work);

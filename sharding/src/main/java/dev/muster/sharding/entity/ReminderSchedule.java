@@ -35,7 +35,8 @@ final class ReminderSchedule {
 
     /** Starts a write, after registering a wake-up if the write adds work that needs an earlier one. */
     void startWrite(Runnable write) {
-        long wakeupMillis = tracker.pendingWriteWakeupMillis(System.currentTimeMillis());
+        long wakeupMillis =
+                tracker.pendingWriteWakeupMillis(activation.platform().currentTimeMillis());
         if (wakeupMillis < registeredMillis) {
             activation.registerWakeupThenWrite(wakeupMillis, () -> {
                 registeredMillis = wakeupMillis;
@@ -48,7 +49,7 @@ final class ReminderSchedule {
 
     /** Registers the wake-up for recovered work again, in case the wake-up schedule has lost it. */
     void restoreWakeup() {
-        long wakeupMillis = tracker.nextWakeupMillis(System.currentTimeMillis());
+        long wakeupMillis = nextWakeupMillis();
         if (wakeupMillis != WakeupSchedule.NEVER) {
             activation.ensureWakeup(wakeupMillis);
         }
@@ -56,7 +57,7 @@ final class ReminderSchedule {
 
     /** Replaces the entity's entry in the wake-up schedule with the time of its next work. */
     void updateWakeup() {
-        registeredMillis = tracker.nextWakeupMillis(System.currentTimeMillis());
+        registeredMillis = nextWakeupMillis();
         activation.rescheduleWakeup(registeredMillis);
     }
 
@@ -74,13 +75,15 @@ final class ReminderSchedule {
     @Nullable
     Reminder firstDue() {
         Reminders reminders = tracker.reminders();
-        return reminders == null ? null : reminders.firstDue(System.currentTimeMillis());
+        return reminders == null
+                ? null
+                : reminders.firstDue(activation.platform().currentTimeMillis());
     }
 
     void postpone(Reminder reminder, Duration delay) {
         Reminders reminders = tracker.reminders();
         if (reminders != null) {
-            reminders.postponeUntil(reminder, System.currentTimeMillis() + delay.toMillis());
+            reminders.postponeUntil(reminder, activation.platform().currentTimeMillis() + delay.toMillis());
         }
     }
 
@@ -118,5 +121,10 @@ final class ReminderSchedule {
             return true;
         });
         return !blocked.isEmpty();
+    }
+
+    private long nextWakeupMillis() {
+        return tracker.nextWakeupMillis(
+                activation.platform().currentTimeMillis(), activation.platform().nanoTime());
     }
 }

@@ -63,7 +63,11 @@ final class RequestAdmission {
                     delivery, new ReleaseMismatchException("a member runs a release that does not support once(...)"));
             return null;
         }
-        return instance.getOrCreateTracker().tryAnswerWithoutHandler(delivery, request, System.currentTimeMillis())
+        return instance.getOrCreateTracker()
+                        .tryAnswerWithoutHandler(
+                                delivery,
+                                request,
+                                instance.activation().platform().currentTimeMillis())
                 ? null
                 : request;
     }

@@ -8,6 +8,7 @@ import dev.muster.sharding.codec.ShardingStats;
 import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
@@ -26,9 +27,12 @@ final class RequestRejector {
 
     private final ShardingStats counters;
     private final RestartTracker restartTracker;
-    private final AtomicLong nextDropLogNanos = new AtomicLong(System.nanoTime());
+    private final Platform platform;
+    private final AtomicLong nextDropLogNanos;
 
-    RequestRejector(ShardingStats counters, RestartTracker restartTracker) {
+    RequestRejector(ShardingStats counters, RestartTracker restartTracker, Platform platform) {
+        this.platform = platform;
+        this.nextDropLogNanos = new AtomicLong(platform.nanoTime());
         this.counters = counters;
         this.restartTracker = restartTracker;
     }
@@ -46,7 +50,7 @@ final class RequestRejector {
             return;
         }
         counters.undeliveredRequests.increment();
-        long nowNanos = System.nanoTime();
+        long nowNanos = platform.nanoTime();
         long nextNanos = nextDropLogNanos.get();
         if (nowNanos - nextNanos >= 0
                 && nextDropLogNanos.compareAndSet(nextNanos, nowNanos + DROP_LOG_INTERVAL_NANOS)) {
@@ -86,7 +90,7 @@ final class RequestRejector {
         reject(
                 delivery,
                 ReplyStatus.ENTITY_FAILED,
-                restartTracker.describeBackoff(delivery.entityId(), System.nanoTime()));
+                restartTracker.describeBackoff(delivery.entityId(), platform.nanoTime()));
     }
 
     /** Rejects a request because the entity's queue is full. */

@@ -11,6 +11,7 @@ import java.util.concurrent.Semaphore;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The active entities of one shard, for as long as the shard's owner actor runs on this node. Thread safe.
@@ -125,7 +126,7 @@ public final class ShardHost {
      * {@link AllPassivated}.
      */
     public void passivateAll() {
-        stoppingSinceNanos = System.nanoTime();
+        stoppingSinceNanos = entities.platform().nanoTime();
         isStopping = true;
         entities.onShardStopping(this);
         activations.values().forEach(activation -> activation.tell(LifecycleCommand.PASSIVATE));
@@ -163,6 +164,10 @@ public final class ShardHost {
 
     public Collection<Activation> activations() {
         return activations.values();
+    }
+
+    public @Nullable Activation findActivation(String entityId) {
+        return activations.get(entityId);
     }
 
     /**

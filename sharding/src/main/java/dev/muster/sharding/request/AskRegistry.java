@@ -6,7 +6,9 @@ import dev.muster.sharding.codec.ProtocolRegistry;
 import dev.muster.sharding.codec.ShardingStats;
 import dev.muster.sharding.observation.ObservedActivity;
 import dev.muster.sharding.request.PendingAsk.Options;
+import dev.muster.sharding.threads.EntityExecutor;
 import dev.muster.sharding.threads.EntityThreads;
+import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
@@ -37,7 +40,7 @@ public final class AskRegistry implements Extension {
     /** When this many asks have accumulated since the last sweep, the calling thread runs a sweep itself. */
     private static final int MAX_UNSWEPT_ASKS = 100_000;
 
-    private static final PerSystemExtensionId<AskRegistry> ID = new PerSystemExtensionId<>(AskRegistry::new);
+    private static final PerSystemExtensionId<AskRegistry> ID = new PerSystemExtensionId<>(AskRegistry::start);
     private static final Duration SWEEP_PERIOD = Duration.ofMillis(20);
 
     /** The longest time that a completed ask, and thus its reply, stays referenced. */
@@ -61,21 +64,36 @@ public final class AskRegistry implements Extension {
     private final Map<Long, PendingAsk<?>> remoteAsks = new ConcurrentHashMap<>();
     private final AtomicLong lastCorrelationId = new AtomicLong();
 
-    private final long originNanos = System.nanoTime();
+    private final long originNanos;
+    private final Platform platform;
     private final Scheduler scheduler;
     private final ExecutionContextExecutor executor;
-    private final EntityThreads threads;
+    private final EntityExecutor threads;
     private final ProtocolRegistry protocols;
     private final ShardingStats counters;
 
-    private AskRegistry(ExtendedActorSystem system) {
-        this.executor = system.dispatchers().lookup("muster.sharding.expiry-dispatcher");
-        this.threads = EntityThreads.of(system);
-        this.protocols = ProtocolRegistry.of(system);
+    /**
+     * Creates a registry that expires asks only when its owner calls {@link #sweep}.
+     *
+     * @param executor runs retries and expires asks
+     */
+    public AskRegistry(
+            ActorSystem system, ExecutionContextExecutor executor, EntityExecutor threads, ProtocolRegistry protocols) {
+        this.platform = Platform.of(system);
+        this.originNanos = platform.nanoTime();
+        this.executor = executor;
+        this.threads = threads;
+        this.protocols = protocols;
         this.counters = ShardingStats.of(system);
         this.scheduler = system.scheduler();
-        scheduler.scheduleWithFixedDelay(SWEEP_PERIOD, SWEEP_PERIOD, this::sweep, executor);
-        system.registerOnTermination(this::expireAll);
+    }
+
+    private static AskRegistry start(ExtendedActorSystem system) {
+        ExecutionContextExecutor executor = system.dispatchers().lookup("muster.sharding.expiry-dispatcher");
+        AskRegistry asks = new AskRegistry(system, executor, EntityThreads.of(system), ProtocolRegistry.of(system));
+        system.scheduler().scheduleWithFixedDelay(SWEEP_PERIOD, SWEEP_PERIOD, asks::sweep, executor);
+        system.registerOnTermination(asks::expireAll);
+        return asks;
     }
 
     public static AskRegistry of(ClassicActorSystemProvider system) {
@@ -175,7 +193,11 @@ public final class AskRegistry implements Extension {
         return remoteAsks.size();
     }
 
-    public EntityThreads threads() {
+    public Platform platform() {
+        return platform;
+    }
+
+    public EntityExecutor threads() {
         return threads;
     }
 
@@ -185,10 +207,10 @@ public final class AskRegistry implements Extension {
 
     /** Returns the time since this registry was created, which is the time base of all deadlines. */
     long elapsedNanos() {
-        return System.nanoTime() - originNanos;
+        return platform.nanoTime() - originNanos;
     }
 
-    private synchronized void sweep() {
+    public synchronized void sweep() {
         long nowNanos = elapsedNanos();
         for (PendingAsk<?> next = recent.takeAll(); next != null; next = next.unlinkPrevious()) {
             if (!releaseIfDoneOrExpired(next, nowNanos)) {

@@ -1,6 +1,7 @@
 package dev.muster.sharding.request;
 
 import dev.muster.sharding.observation.ObservedActivity;
+import dev.muster.sharding.threads.Platform;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The future of an ask's reply. If the ask is instrumented, completing the future first ends its span and timer, and
  * then runs the caller's callbacks in the caller's trace context.
  */
-class ObservedReply<R> extends CompletableFuture<R> {
+abstract class ObservedReply<R> extends CompletableFuture<R> {
     private final @Nullable ObservedActivity activity;
 
     ObservedReply(@Nullable ObservedActivity activity) {
@@ -46,5 +47,12 @@ class ObservedReply<R> extends CompletableFuture<R> {
             activity.end(new CancellationException());
         }
         return super.cancel(mayInterrupt);
+    }
+
+    abstract Platform platform();
+
+    @Override
+    public final <U> CompletableFuture<U> newIncompleteFuture() {
+        return platform().newFuture();
     }
 }

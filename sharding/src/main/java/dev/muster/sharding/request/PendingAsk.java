@@ -7,10 +7,10 @@ import dev.muster.sharding.codec.ProtocolRegistry;
 import dev.muster.sharding.codec.SizeEstimator;
 import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.observation.ObservedActivity;
+import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -80,7 +80,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     public R get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
         if (unit.toNanos(timeout) < deadlineNanos() - asks.elapsedNanos()) {
             prepareToWait();
-            return super.get(timeout, unit);
+            return super.get(platform().beforeBlocking(this, unit.toNanos(timeout)), TimeUnit.NANOSECONDS);
         }
         return get();
     }
@@ -104,7 +104,9 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     private void awaitUntilDeadline() throws InterruptedException {
         prepareToWait();
         try {
-            super.get(Math.max(0, deadlineNanos() - asks.elapsedNanos()), TimeUnit.NANOSECONDS);
+            super.get(
+                    platform().beforeBlocking(this, Math.max(0, deadlineNanos() - asks.elapsedNanos())),
+                    TimeUnit.NANOSECONDS);
         } catch (TimeoutException late) {
             asks.onDeadlineReached(this);
         } catch (ExecutionException | CancellationException ended) {
@@ -124,6 +126,11 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         if (action != null) {
             action.run();
         }
+    }
+
+    @Override
+    Platform platform() {
+        return asks.platform();
     }
 
     public String entityId() {
@@ -263,7 +270,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         long delayNanos = AskBackoff.delayNanos(
                 newRejection.count(),
                 deadlineNanos() - asks.elapsedNanos(),
-                ThreadLocalRandom.current().nextDouble());
+                platform().random().nextDouble());
         if (delayNanos == AskBackoff.NO_RETRY) {
             fail(retriesExhaustedException(newRejection));
         } else if (!isDone()) {

@@ -5,10 +5,13 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.observation.ObservedActivity;
+import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -43,10 +46,10 @@ public final class RetryingAsk<R> {
             Duration totalTimeout,
             Function<Duration, CompletionStage<R>> sendAttempt,
             @Nullable ObservedActivity activity) {
-        this.result = new ObservedReply<>(activity);
+        this.result = new Result(activity);
         this.asks = asks;
         this.sendAttempt = sendAttempt;
-        this.deadlineNanos = System.nanoTime() + clamp(totalTimeout).toNanos();
+        this.deadlineNanos = asks.platform().nanoTime() + clamp(totalTimeout).toNanos();
     }
 
     private static Duration clamp(Duration timeout) {
@@ -64,7 +67,8 @@ public final class RetryingAsk<R> {
         if (result.isDone()) { // The caller has canceled or completed it.
             return;
         }
-        Duration remaining = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
+        Duration remaining =
+                Duration.ofNanos(Math.max(1, deadlineNanos - asks.platform().nanoTime()));
         sendAttempt
                 .apply(remaining.compareTo(MAX_ATTEMPT_TIMEOUT) < 0 ? remaining : MAX_ATTEMPT_TIMEOUT)
                 .whenComplete(this::onAttemptCompleted);
@@ -80,8 +84,8 @@ public final class RetryingAsk<R> {
                 failure instanceof AskTimeout || failure instanceof WriteFailed ? failure : lastAmbiguousFailure;
         long delayNanos = AskBackoff.delayNanos(
                 failureCount,
-                deadlineNanos - System.nanoTime(),
-                ThreadLocalRandom.current().nextDouble());
+                deadlineNanos - asks.platform().nanoTime(),
+                asks.platform().random().nextDouble());
         if (!isRetryable(failure)) {
             result.completeExceptionally(failure);
         } else if (delayNanos == AskBackoff.NO_RETRY) {
@@ -97,5 +101,34 @@ public final class RetryingAsk<R> {
                         && !String.valueOf(failure.getMessage()).endsWith(ReplyStatus.OVERTAKEN_SUFFIX))
                 || failure instanceof Overloaded
                 || failure instanceof WriteFailed;
+    }
+
+    /** The outcome of the last attempt. */
+    private final class Result extends ObservedReply<R> {
+        Result(@Nullable ObservedActivity activity) {
+            super(activity);
+        }
+
+        @Override
+        Platform platform() {
+            return asks.platform();
+        }
+
+        @Override
+        public R join() {
+            platform().beforeBlocking(this, Long.MAX_VALUE);
+            return super.join();
+        }
+
+        @Override
+        public R get() throws InterruptedException, ExecutionException {
+            platform().beforeBlocking(this, Long.MAX_VALUE);
+            return super.get();
+        }
+
+        @Override
+        public R get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+            return super.get(platform().beforeBlocking(this, unit.toNanos(timeout)), TimeUnit.NANOSECONDS);
+        }
     }
 }

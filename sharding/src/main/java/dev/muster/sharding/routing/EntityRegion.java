@@ -6,7 +6,7 @@ import dev.muster.sharding.HotEntity;
 import dev.muster.sharding.ShardView;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.UnansweredMessages;
-import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.codec.ShardingStats;
 import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.entity.EntityTypeContext;
 import dev.muster.sharding.entity.LocalEntities;
@@ -14,9 +14,9 @@ import dev.muster.sharding.observation.EntityTypeObserver;
 import dev.muster.sharding.observation.HotKeysTracker;
 import dev.muster.sharding.placement.ConsistentHashAllocation;
 import dev.muster.sharding.placement.ShardId;
-import dev.muster.sharding.request.AskTarget;
+import dev.muster.sharding.request.AskRegistry;
 import dev.muster.sharding.request.PendingAsk;
-import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.threads.EntityThreads;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -42,7 +42,7 @@ import scala.concurrent.duration.FiniteDuration;
  * This node's view of one entity type: a {@link ShardRouter} for each shard, and the entities that are hosted here.
  * Thread safe.
  */
-public final class EntityRegion implements AskTarget {
+public final class EntityRegion implements EntityGateway {
     private static final FiniteDuration REGION_STATS_TIMEOUT = FiniteDuration.apply(2, TimeUnit.SECONDS);
     private static final Duration STATS_QUERY_TIMEOUT = Duration.ofSeconds(3);
 
@@ -73,7 +73,11 @@ public final class EntityRegion implements AskTarget {
         this.node = node;
         this.typeContext = typeContext;
         this.entities = new LocalEntities(
-                node.system(), typeContext, node.lease(), node.self().address());
+                node.system(),
+                typeContext,
+                EntityThreads.of(node.system()),
+                node.lease()::isValid,
+                node.self().address());
         this.extractor = new ShardMessageExtractor(settings.shards());
         this.hotKeys = new HotKeysTracker(settings.shards());
         this.heldMessagePermits = new Semaphore(typeContext.settings().heldMessages());
@@ -120,10 +124,12 @@ public final class EntityRegion implements AskTarget {
         return entities;
     }
 
-    EntityTypeObserver observer() {
+    @Override
+    public EntityTypeObserver observer() {
         return entities.observer();
     }
 
+    @Override
     public EntityTypeContext typeContext() {
         return typeContext;
     }
@@ -166,7 +172,8 @@ public final class EntityRegion implements AskTarget {
     }
 
     /** Returns the reply target for tells sent from this node. */
-    TellRetrier tellRetrier() {
+    @Override
+    public TellRetrier tellRetrier() {
         return tellRetrier;
     }
 
@@ -201,13 +208,23 @@ public final class EntityRegion implements AskTarget {
     }
 
     @Override
-    public TypeProtocol protocol() {
-        return typeContext.protocol();
+    public Route routeTo(String entityId) {
+        return router(entityId);
     }
 
     @Override
-    public void resend(RequestDelivery delivery) {
-        router(delivery.entityId()).send(delivery, null);
+    public AskRegistry asks() {
+        return node.asks();
+    }
+
+    @Override
+    public ShardingStats counters() {
+        return node.counters();
+    }
+
+    @Override
+    public boolean hasLease() {
+        return node.lease().isValid();
     }
 
     @Override

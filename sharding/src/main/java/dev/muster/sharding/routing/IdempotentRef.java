@@ -10,28 +10,28 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /** Asks an entity with an idempotency key, and retries transient failures. Thread safe. */
-record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityRegion region, IdempotencyKey key)
+record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway gateway, IdempotencyKey key)
         implements OnceRef<E> {
     /** Long enough for the cluster to fail over from a crashed node. */
     private static final Duration MIN_DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
     IdempotentRef {
-        region.protocol().requireIdempotencySupport();
-        region.typeContext().requireJournalFence();
+        gateway.protocol().requireIdempotencySupport();
+        gateway.typeContext().requireJournalFence();
     }
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request) {
-        Duration askTimeout = region.typeContext().settings().askTimeout();
+        Duration askTimeout = gateway.typeContext().settings().askTimeout();
         return ask(request, askTimeout.compareTo(MIN_DEFAULT_TIMEOUT) > 0 ? askTimeout : MIN_DEFAULT_TIMEOUT);
     }
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
-        ObservedActivity activity = region.observer().startAsk(entity.id(), request.getClass());
+        ObservedActivity activity = gateway.observer().startAsk(entity.id(), request.getClass());
         String trace = ObservedActivity.traceContextOf(activity);
         return new RetryingAsk<R>(
-                        region.node().asks(),
+                        gateway.asks(),
                         timeout,
                         remaining -> entity.askAttempt(request, remaining, key, trace),
                         activity)

@@ -2,8 +2,6 @@ package dev.muster.sharding.routing;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.entity.Activation;
-import dev.muster.sharding.entity.RememberedEntitiesActor;
 import dev.muster.sharding.entity.ShardHost;
 import dev.muster.sharding.placement.ShardId;
 import dev.muster.sharding.routing.ControlMessage.DrainShard;
@@ -23,7 +21,6 @@ import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.SupervisorStrategy;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -34,7 +31,6 @@ import org.slf4j.Logger;
 final class ShardOwnerActor extends AbstractActorWithTimers implements OwnershipOutput.Handler {
     private static final Logger LOG = OneLineLogger.of(ShardOwnerActor.class);
     private static final Duration TICK = Duration.ofMillis(5);
-    private static final Duration REMEMBERED_ENTITIES_RESTART_DELAY = Duration.ofSeconds(1);
     private static final OwnershipEpoch.Timeouts HAND_OFF_TIMEOUTS = new OwnershipEpoch.Timeouts(
             ShardingNode.HAND_OFF_PREPARE_TIMEOUT.toNanos(), ShardingNode.HAND_OFF_STOP_TIMEOUT.toNanos());
 
@@ -49,9 +45,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
      */
     private final List<Prepare> prepareRequests = new ArrayList<>();
 
-    private final WakeupScheduleClient wakeups;
-    /** The actor that stores the ids of the active entities, if the type remembers entities. */
-    private @Nullable ActorRef rememberedEntities;
+    private final ShardStorageActors storageActors;
 
     /** Starts the owner actor of a shard that has not been used yet. Only sent locally. */
     record Start(int shard) implements NoSerializationVerificationNeeded {}
@@ -81,9 +75,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         STOP,
         /** The wait for the senders' flush markers has timed out, so the shard stops without them. */
         LATE,
-        TICK,
-        REMEMBERED_ENTITIES_ENDED,
-        OPEN_REMEMBERED_ENTITIES
+        TICK
     }
 
     private ShardOwnerActor(EntityRegion region) {
@@ -92,8 +84,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         this.typeName = region.typeContext().typeName();
         this.ownership = new OwnershipEpoch(node.self(), node.nextEpoch(), OutboundStreams.PER_NODE, HAND_OFF_TIMEOUTS);
         this.host = new ShardHost(region.entities(), ownership.epoch(), getSelf());
-        this.wakeups = new WakeupScheduleClient(
-                getContext(), getTimers(), typeName, router.shard().number(), host);
+        this.storageActors = new ShardStorageActors(
+                getContext(), getTimers(), region.protocol(), router.shard().number(), host);
     }
 
     /**
@@ -107,12 +99,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     @Override
     public void preStart() {
-        if (host.isRemembered()) {
-            startRememberedEntitiesActor();
-        }
-        if (router.region().protocol().isPersistent()) {
-            wakeups.start();
-        }
+        storageActors.start();
         router.attachHost(host);
         // The host is now visible to other threads, so either a leaving node finds it when quiescing all shards, or
         // this check sees the flag.
@@ -121,48 +108,6 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         }
         ActorRef self = getSelf();
         node.lease().granted().thenRun(() -> self.tell(LeaseGranted.INSTANCE, ActorRef.noSender()));
-    }
-
-    /**
-     * Starts the actor that stores the remembered entities. If it fails, it is replaced after a delay, during which no
-     * entity can be activated.
-     */
-    private void startRememberedEntitiesActor() {
-        ActorRef actor = getContext()
-                .actorOf(RememberedEntitiesActor.props(typeName, router.shard().number()));
-        getContext().watchWith(actor, Signal.REMEMBERED_ENTITIES_ENDED);
-        rememberedEntities = actor;
-    }
-
-    /**
-     * The terminated actor may have left requests unanswered, so every entity receives a rejection. Entities that
-     * already have a reply ignore it.
-     */
-    private void onRememberedEntitiesTerminated() {
-        rememberedEntities = null;
-        host.activations().forEach(RememberedEntitiesActor::reportUnavailable);
-        getTimers()
-                .startSingleTimer(
-                        Signal.OPEN_REMEMBERED_ENTITIES,
-                        Signal.OPEN_REMEMBERED_ENTITIES,
-                        REMEMBERED_ENTITIES_RESTART_DELAY);
-    }
-
-    /**
-     * Forwards a change that an entity is waiting for, or rejects it if the remembered-entities actor is not running.
-     */
-    private void updateRememberedEntities(Object change, Activation entity) {
-        if (rememberedEntities == null) {
-            RememberedEntitiesActor.reportUnavailable(entity);
-        } else {
-            rememberedEntities.tell(change, getSelf());
-        }
-    }
-
-    private void forwardToRememberedEntities(RememberedEntitiesActor.Remove remove) {
-        if (rememberedEntities != null) {
-            rememberedEntities.tell(remove, getSelf());
-        }
     }
 
     @Override
@@ -182,15 +127,6 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .match(JournalActor.Open.class, open -> getContext().actorOf(JournalActor.props(open)))
-                .match(RememberedEntitiesActor.Add.class, add -> updateRememberedEntities(add, add.entity()))
-                .match(RememberedEntitiesActor.Erase.class, erase -> updateRememberedEntities(erase, erase.entity()))
-                .match(RememberedEntitiesActor.Remove.class, this::forwardToRememberedEntities)
-                .match(
-                        RememberedEntitiesActor.Recovered.class,
-                        pending -> pending.entityIds().forEach(host::activate))
-                .matchEquals(Signal.REMEMBERED_ENTITIES_ENDED, ended -> onRememberedEntitiesTerminated())
-                .matchEquals(Signal.OPEN_REMEMBERED_ENTITIES, open -> startRememberedEntitiesActor())
                 .match(
                         LocateShard.class,
                         locate -> applyOutputs(ownership.onLocateRequest(locate.from(), locate.attempt())))
@@ -217,7 +153,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                         ShardHost.AllPassivated.class,
                         allPassivated -> getContext().stop(getSelf()))
                 .matchAny(message -> {
-                    if (!wakeups.tryHandle(message)) {
+                    if (!storageActors.tryHandle(message)) {
                         unhandled(message);
                     }
                 })

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>This object's lock guards the {@link ShardRoute} and the held messages. User code never runs under the lock or
  * inside the gate.
  */
-final class ShardRouter implements RouteOutput.Handler {
+final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     private static final long NO_HAND_OFF = Long.MIN_VALUE;
 
     private final EntityRegion region;
@@ -116,8 +116,8 @@ final class ShardRouter implements RouteOutput.Handler {
      * @return the activation that received this message, or null if it was not delivered locally
      * @throws Overloaded if the message is a tell and was rejected
      */
-    @Nullable
-    Activation send(RequestDelivery delivery, @Nullable Activation cachedActivation) {
+    @Override
+    public @Nullable Activation send(RequestDelivery delivery, @Nullable Activation cachedActivation) {
         Activation activation = null;
         String rejectionReason = null;
         int ticket = gate.enter();

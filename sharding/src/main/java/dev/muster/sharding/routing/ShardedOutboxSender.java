@@ -27,21 +27,21 @@ public final class ShardedOutboxSender implements OutboxSender {
     /** After this time the message or its reply is considered lost. */
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(5);
 
-    private final ShardingNode node;
+    private final EntityGateway.Directory directory;
 
-    public ShardedOutboxSender(ShardingNode node) {
-        this.node = node;
+    public ShardedOutboxSender(EntityGateway.Directory directory) {
+        this.directory = directory;
     }
 
     @Override
     public CompletionStage<@Nullable Object> send(OutgoingMessage message, OutboxMessageKey key) {
-        if (node.isRetired(message.to().type())) {
+        if (directory.isRetired(message.to().type())) {
             return CompletableFuture.failedFuture(
                     new RequestRejected("the entity type " + message.to().type() + " is retired"));
         }
         try {
-            EntityRegion region = requireRegion(message.to());
-            Class<?> requestClass = region.protocol().requestClass(message.message());
+            EntityGateway gateway = requireGateway(message.to());
+            Class<?> requestClass = gateway.protocol().requestClass(message.message());
             return ask(message.to(), message.message(), key, requestClass, message.trace());
         } catch (ReleaseMismatchException unknown) {
             return CompletableFuture.failedFuture(new NotOwner(String.valueOf(unknown.getMessage())));
@@ -62,49 +62,49 @@ public final class ShardedOutboxSender implements OutboxSender {
 
     @Override
     public boolean isHosted(String typeName) {
-        return node.isHostedByAnyMember(typeName);
+        return directory.isHostedByAnyMember(typeName);
     }
 
     @Override
     public Cbor encodeReply(OutgoingMessage message, @Nullable Object reply) {
-        TypeProtocol protocol = requireRegion(message.to()).protocol();
+        TypeProtocol protocol = requireGateway(message.to()).protocol();
         return protocol.encodeReply(protocol.requestClass(message.message()), reply);
     }
 
     @Override
     public @Nullable Object decodeReply(OutgoingMessage message, Cbor reply) {
-        if (node.isRetired(message.to().type())) {
+        if (directory.isRetired(message.to().type())) {
             return null; // Its class is gone, and so is the reply handler.
         }
-        TypeProtocol protocol = requireRegion(message.to()).protocol();
+        TypeProtocol protocol = requireGateway(message.to()).protocol();
         return protocol.decodeReply(protocol.requestClass(message.message()), reply);
     }
 
     @Override
     public Object decodeMessage(OutgoingMessage message) {
-        if (node.isRetired(message.to().type())) {
+        if (directory.isRetired(message.to().type())) {
             return message.message(); // Its class is gone, so only a workflow can react to the rejection.
         }
-        return requireRegion(message.to()).protocol().decodeRequest(message.message());
+        return requireGateway(message.to()).protocol().decodeRequest(message.message());
     }
 
     private CompletionStage<@Nullable Object> ask(
             EntityName to, EncodedValue request, DeliveryKey key, Class<?> requestClass, String trace) {
-        EntityRegion region = requireRegion(to);
-        PendingAsk<@Nullable Object> pending = node.asks().newAsk(region, to.id(), requestClass, ASK_TIMEOUT);
+        EntityGateway gateway = requireGateway(to);
+        PendingAsk<@Nullable Object> pending = gateway.asks().newAsk(gateway, to.id(), requestClass, ASK_TIMEOUT);
         if (!pending.isFinished()) {
             RequestDelivery delivery = new RequestDelivery(to.type(), to.id(), request, pending, key, trace);
             pending.setDelivery(delivery);
-            region.router(to.id()).send(delivery, null);
+            gateway.routeTo(to.id()).send(delivery, null);
         }
         return pending;
     }
 
-    private EntityRegion requireRegion(EntityName entity) {
-        EntityRegion region = node.region(entity.type());
-        if (region == null) {
+    private EntityGateway requireGateway(EntityName entity) {
+        EntityGateway gateway = directory.gateway(entity.type());
+        if (gateway == null) {
             throw new ReleaseMismatchException("this node has no entity type " + entity.type());
         }
-        return region;
+        return gateway;
     }
 }

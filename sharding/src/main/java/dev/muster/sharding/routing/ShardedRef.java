@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, OutboxTarget {
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
 
-    private final EntityRegion region;
-    private final ShardRouter router;
+    private final EntityGateway gateway;
+    private final EntityGateway.Route route;
     private final String id;
     /**
      * The entity that uses this reference, if any. It must not send without a node lease, because it may already be
@@ -39,22 +39,22 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     /** The local activation that received the last message, cached to save a lookup. */
     private volatile @Nullable Activation cachedActivation;
 
-    private ShardedRef(EntityRegion region, String id, @Nullable EntityBehavior sender) {
-        this.region = region;
-        this.router = region.router(id);
+    private ShardedRef(EntityGateway gateway, String id, @Nullable EntityBehavior sender) {
+        this.gateway = gateway;
+        this.route = gateway.routeTo(id);
         this.id = id;
         this.sender = sender;
     }
 
     /** Creates a reference for a caller that is not an entity. */
-    public static <E extends Entity<E>> ShardedRef<E> forExternalCaller(EntityRegion region, String id) {
-        return new ShardedRef<>(region, id, null);
+    public static <E extends Entity<E>> ShardedRef<E> forExternalCaller(EntityGateway gateway, String id) {
+        return new ShardedRef<>(gateway, id, null);
     }
 
     /** Creates a reference for use by the entity {@code sender}, which may defer its outgoing messages. */
     public static <E extends Entity<E>> ShardedRef<E> forEntitySender(
-            EntityRegion region, String id, EntityBehavior sender) {
-        return new ShardedRef<>(region, id, sender);
+            EntityGateway gateway, String id, EntityBehavior sender) {
+        return new ShardedRef<>(gateway, id, sender);
     }
 
     @Override
@@ -64,13 +64,13 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request) {
-        return ask(request, region.typeContext().settings().askTimeout());
+        return ask(request, gateway.typeContext().settings().askTimeout());
     }
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
         requireValidTimeout(timeout);
-        ObservedActivity activity = region.observer().startAsk(id, request.getClass());
+        ObservedActivity activity = gateway.observer().startAsk(id, request.getClass());
         return ask(request, timeout, null, ObservedActivity.traceContextOf(activity), activity);
     }
 
@@ -82,38 +82,41 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
 
     /** Throws before anything is sent if an entity is about to block on a request to itself. */
     void checkNoSelfDeadlock() {
-        IllegalStateException deadlock = region.node()
-                .asks()
-                .threads()
-                .checkWaitForReply(region.typeContext().typeName(), id);
+        IllegalStateException deadlock =
+                gateway.asks().threads().checkWaitForReply(gateway.typeContext().typeName(), id);
         if (deadlock != null) {
             throw deadlock;
         }
     }
 
     @Override
+    public OnceRef<E> once(String key) {
+        return once(key, gateway.asks().platform().now());
+    }
+
+    @Override
     public OnceRef<E> once(String key, Instant firstTried) {
-        return new IdempotentRef<>(this, region, new IdempotencyKey(key, firstTried.toEpochMilli()));
+        return new IdempotentRef<>(this, gateway, new IdempotencyKey(key, firstTried.toEpochMilli()));
     }
 
     @Override
     public EntityName entityName() {
-        return new EntityName(region.typeContext().typeName(), id);
+        return new EntityName(gateway.typeContext().typeName(), id);
     }
 
     @Override
     public EncodedValue encodeRequest(Object request) {
-        region.protocol().requireInboxSupport();
-        region.typeContext().requireJournalFence();
-        EncodedValue encoded = region.typeContext().encodeRequest(request);
-        return region.typeContext().rollout().chooseRequestEncoding(region.protocol(), request, encoded);
+        gateway.protocol().requireInboxSupport();
+        gateway.typeContext().requireJournalFence();
+        EncodedValue encoded = gateway.typeContext().encodeRequest(request);
+        return gateway.typeContext().rollout().chooseRequestEncoding(gateway.protocol(), request, encoded);
     }
 
     @Override
     public void requireReadable(String senderType, EncodedValue request) {
-        region.typeContext()
+        gateway.typeContext()
                 .rollout()
-                .requireReadableRequest(senderType, region.typeContext().typeName(), request);
+                .requireReadableRequest(senderType, gateway.typeContext().typeName(), request);
     }
 
     /** Makes one attempt of an idempotent request. The caller instruments all attempts together as one activity. */
@@ -147,14 +150,14 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         }
         Object payload;
         try {
-            payload = region.typeContext().toLocalPayload(request);
+            payload = gateway.typeContext().toLocalPayload(request);
         } catch (UnserializableMessage unserializable) {
             return failBeforeSending(unserializable, activity);
         }
-        PendingAsk<R> pending = region.node().asks().newAsk(region, id, request.getClass(), timeout, activity);
+        PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
         if (!pending.isFinished()) {
             RequestDelivery delivery =
-                    new RequestDelivery(region.typeContext().typeName(), id, payload, pending, key, trace);
+                    new RequestDelivery(gateway.typeContext().typeName(), id, payload, pending, key, trace);
             pending.setDelivery(delivery);
             if (sender == null) {
                 send(delivery);
@@ -179,21 +182,21 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             throw noLeaseException();
         }
-        Object payload = region.typeContext().toLocalPayload(request);
-        String trace = region.observer().traceTell(id, request.getClass());
+        Object payload = gateway.typeContext().toLocalPayload(request);
+        String trace = gateway.observer().traceTell(id, request.getClass());
         RequestDelivery delivery =
-                new RequestDelivery(region.typeContext().typeName(), id, payload, region.tellRetrier(), null, trace);
+                new RequestDelivery(gateway.typeContext().typeName(), id, payload, gateway.tellRetrier(), null, trace);
         if (sender == null || !sender.tryDeferSend(() -> sendDeferred(delivery))) {
             send(delivery);
         }
     }
 
     private boolean maySend() {
-        return sender == null || region.node().lease().isValid();
+        return sender == null || gateway.hasLease();
     }
 
     private NotOwner noLeaseException() {
-        region.node().counters().fencedRequests.increment();
+        gateway.counters().fencedRequests.increment();
         return new NotOwner("An entity cannot send to " + this
                 + ": this node has no valid lease, because too few members can reach it");
     }
@@ -209,13 +212,13 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         try {
             send(delivery);
         } catch (Overloaded | UnserializableMessage rejected) {
-            region.tellRetrier().recordDropped(rejected);
+            gateway.tellRetrier().recordDropped(rejected);
         }
     }
 
     private void send(RequestDelivery delivery) {
         Activation previous = cachedActivation;
-        Activation current = router.send(delivery, previous);
+        Activation current = route.send(delivery, previous);
         if (current != previous) {
             cachedActivation = current;
         }
@@ -224,9 +227,9 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     @Override
     public boolean equals(Object other) {
         return other instanceof ShardedRef<?> that
-                && region.typeContext()
+                && gateway.typeContext()
                         .typeName()
-                        .equals(that.region.typeContext().typeName())
+                        .equals(that.gateway.typeContext().typeName())
                 && id.equals(that.id);
     }
 
@@ -237,6 +240,6 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
 
     @Override
     public String toString() {
-        return region.typeContext().typeName() + " [" + id + "]";
+        return gateway.typeContext().typeName() + " [" + id + "]";
     }
 }

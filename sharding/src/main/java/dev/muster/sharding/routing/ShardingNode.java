@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * to other nodes, and the {@link ShardControlActor}. It also derives the features that other members support from their
  * roles. Thread safe.
  */
-public final class ShardingNode implements TransportHandler, ClusterFeatures {
+public final class ShardingNode implements TransportHandler, ClusterFeatures, EntityGateway.Directory {
     /** The maximum interval between a sender's locate requests for a shard. */
     static final Duration MAX_LOCATE_BACKOFF = Duration.ofSeconds(1);
     /** How long an owner waits for a shard to quiesce before it abandons the hand-off. */
@@ -237,13 +237,14 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
     }
 
     /** Returns the region of an entity type, or null if this node does not host the type. */
-    @Nullable
-    EntityRegion region(String typeName) {
+    @Override
+    public @Nullable EntityRegion gateway(String typeName) {
         return regions.get(typeName);
     }
 
     /** Returns whether any member hosts an entity type. */
-    boolean isHostedByAnyMember(String typeName) {
+    @Override
+    public boolean isHostedByAnyMember(String typeName) {
         if (regions.containsKey(typeName)) {
             return true;
         }
@@ -340,7 +341,8 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures {
      * Returns whether an entity type is permanently retired: it is listed in {@code muster.retired-types}, no member
      * hosts it, and no rollback can bring it back.
      */
-    boolean isRetired(String typeName) {
+    @Override
+    public boolean isRetired(String typeName) {
         return retiredTypes.contains(typeName)
                 && !keepsRollback
                 && allMembersMatch(roles -> !TypeRoles.hostsType(roles, typeName));

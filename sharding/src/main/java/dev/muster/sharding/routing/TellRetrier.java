@@ -19,15 +19,15 @@ import org.slf4j.Logger;
  * owner cannot execute yet is returned here. It is then converted to an ask, which is retried until the type's ask
  * timeout. Thread safe.
  */
-final class TellRetrier implements OneWayReplyTo {
+public final class TellRetrier implements OneWayReplyTo {
     private static final Logger LOG = OneLineLogger.of(TellRetrier.class);
     private static final long LOG_PERIOD_NANOS = Duration.ofMinutes(1).toNanos();
 
-    private final EntityRegion region;
+    private final EntityGateway gateway;
     private final AtomicLong lastLoggedNanos = new AtomicLong(System.nanoTime() - LOG_PERIOD_NANOS);
 
-    TellRetrier(EntityRegion region) {
-        this.region = region;
+    public TellRetrier(EntityGateway gateway) {
+        this.gateway = gateway;
     }
 
     @Override
@@ -36,20 +36,19 @@ final class TellRetrier implements OneWayReplyTo {
         Object request;
         try {
             request = tell.request() instanceof EncodedValue encoded
-                    ? region.protocol().decodeRequest(encoded)
+                    ? gateway.protocol().decodeRequest(encoded)
                     : tell.request();
         } catch (ReleaseMismatchException
                 | UnserializableMessage malformed) { // This node cannot have sent such a request.
-            region.node().counters().unserializableMessages.increment();
+            gateway.counters().unserializableMessages.increment();
             return;
         }
-        PendingAsk<Object> ask = region.node()
-                .asks()
+        PendingAsk<Object> ask = gateway.asks()
                 .newAsk(
-                        region,
+                        gateway,
                         tell.entityId(),
                         request.getClass(),
-                        region.typeContext().settings().askTimeout());
+                        gateway.typeContext().settings().askTimeout());
         ask.whenComplete((reply, failure) -> {
             // After any other outcome, the entity may have received the request.
             if (failure instanceof NotOwner || failure instanceof Overloaded) {
@@ -62,7 +61,7 @@ final class TellRetrier implements OneWayReplyTo {
 
     /** Counts an undeliverable tell, and logs at most one warning per minute. */
     void recordDropped(Throwable cause) {
-        region.node().counters().undeliveredRequests.increment();
+        gateway.counters().undeliveredRequests.increment();
         long nowNanos = System.nanoTime();
         long lastNanos = lastLoggedNanos.get();
         if (nowNanos - lastNanos >= LOG_PERIOD_NANOS && lastLoggedNanos.compareAndSet(lastNanos, nowNanos)) {

@@ -3,11 +3,11 @@ package dev.muster.sharding.routing;
 import dev.muster.sharding.delivery.WakeupScheduleActor;
 import dev.muster.sharding.delivery.WakeupScheduleActor.Register;
 import dev.muster.sharding.entity.ShardHost;
+import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import org.apache.pekko.actor.AbstractActor.ActorContext;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -57,8 +57,9 @@ final class WakeupScheduleClient {
 
     /** Schedules the check for a stored schedule. Called when the shard starts on this node. */
     void start() {
-        long delayMillis =
-                ThreadLocalRandom.current().nextLong(MIN_INITIAL_DELAY.toMillis(), MAX_INITIAL_DELAY.toMillis());
+        long delayMillis = Platform.of(context.system())
+                .random()
+                .nextLong(MIN_INITIAL_DELAY.toMillis(), MAX_INITIAL_DELAY.toMillis());
         timers.startSingleTimer(Signal.LOOK, Signal.LOOK, Duration.ofMillis(delayMillis));
     }
 

@@ -4,11 +4,11 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.PreservedComponents;
 import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
@@ -25,6 +25,7 @@ final class StateStorage implements EntityStorage {
     private final Client entity;
     private final TypeStorage type;
     private final DurableStateUpdateStore<Object> store;
+    private final Platform platform;
     private final String persistenceId;
     private long revision;
     /**
@@ -33,7 +34,8 @@ final class StateStorage implements EntityStorage {
      */
     private PreservedComponents keptComponents = PreservedComponents.NONE;
 
-    StateStorage(Client entity, TypeStorage type, DurableStateUpdateStore<Object> store) {
+    StateStorage(Client entity, TypeStorage type, DurableStateUpdateStore<Object> store, Platform platform) {
+        this.platform = platform;
         this.entity = entity;
         this.type = type;
         this.store = store;
@@ -100,8 +102,8 @@ final class StateStorage implements EntityStorage {
     }
 
     /** Returns a copy of the store's future that fails after the timeout. The original future is not affected. */
-    private static <T> CompletableFuture<T> withTimeout(CompletionStage<T> operation, Duration timeout) {
-        return operation.toCompletableFuture().copy().orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    private <T> CompletableFuture<T> withTimeout(CompletionStage<T> operation, Duration timeout) {
+        return platform.orTimeout(operation.toCompletableFuture().copy(), timeout);
     }
 
     private static @Nullable Throwable unwrapCause(@Nullable Throwable failure) {

@@ -7,6 +7,7 @@ import dev.muster.sharding.codec.SnapshotSchema.Usability;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.delivery.DeliveryRecord;
 import dev.muster.sharding.storage.RecoveryPlan.Candidate;
+import dev.muster.sharding.threads.Platform;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
@@ -31,7 +32,9 @@ public record TypeStorage(
         if (protocol.isEventSourced()) {
             return new EventStorage(entity, this, ownerActor);
         }
-        return protocol.isDurable() ? new StateStorage(entity, this, durableStateStore(system)) : EntityStorage.NONE;
+        return protocol.isDurable()
+                ? new StateStorage(entity, this, durableStateStore(system), Platform.of(system))
+                : EntityStorage.NONE;
     }
 
     /**

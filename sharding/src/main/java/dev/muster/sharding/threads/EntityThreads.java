@@ -25,7 +25,7 @@ import org.slf4j.Logger;
  * The threads on which one node runs user code. The journal, routing and membership never use them. A watchdog thread
  * samples the entity pool, lets it grow while handlers block, and reports those handlers. Thread safe.
  */
-public final class EntityThreads implements Extension {
+public final class EntityThreads implements Extension, EntityExecutor {
     /** The id of the Pekko dispatcher on the entity pool. It exists once {@link #of} has been called. */
     public static final String DISPATCHER = "muster.sharding.entity-dispatcher";
 
@@ -82,8 +82,14 @@ public final class EntityThreads implements Extension {
     }
 
     /** Returns the executor for handlers and for the callbacks of asks. */
+    @Override
     public Executor executor() {
         return pool;
+    }
+
+    @Override
+    public Runnable startBlockingCall(String typeName, Runnable call) {
+        return blockingCalls(typeName).start(call);
     }
 
     public BlockingCalls blockingCalls(String typeName) {
@@ -96,6 +102,7 @@ public final class EntityThreads implements Extension {
      *
      * @return the failure to raise if the thread is running that very entity, otherwise null
      */
+    @Override
     public @Nullable IllegalStateException checkWaitForReply(String typeName, String entityId) {
         ThreadProgress thread = ThreadProgress.current();
         RunningEntity waiter = thread == null || thread.pool != pool ? null : thread.entity();

@@ -3,10 +3,12 @@ package dev.muster.sharding.workflow;
 import dev.muster.sharding.BlockingService;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.behavior.EntityEnvironment;
 import dev.muster.sharding.behavior.PipeCalls;
 import dev.muster.sharding.behavior.PipeSink;
 import dev.muster.sharding.behavior.StepResults;
 import dev.muster.sharding.behavior.StepResults.Result;
+import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.saga.SagaProgress;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
@@ -30,6 +32,8 @@ public final class ServiceCallAttempt {
     private final SagaProgress progress;
     private final Supplier<StepResults> results;
     private final Runnable onLateResult;
+    private final EntityEnvironment environment;
+    private final EntityName workflow;
 
     /** A pipe must deliver exactly one request, so this is set to null when that request is delivered. */
     private final AtomicReference<@Nullable PipeSink> pipe;
@@ -38,12 +42,16 @@ public final class ServiceCallAttempt {
 
     ServiceCallAttempt(
             WorkflowHost<?, ?> host,
+            EntityEnvironment environment,
+            EntityName workflow,
             String idempotencyKey,
             SagaProgress progress,
             PipeSink pipe,
             Supplier<StepResults> results,
             Runnable onLateResult) {
         this.host = host;
+        this.environment = environment;
+        this.workflow = workflow;
         this.idempotencyKey = idempotencyKey;
         this.progress = progress;
         this.pipe = new AtomicReference<>(pipe);
@@ -56,7 +64,7 @@ public final class ServiceCallAttempt {
             Objects.requireNonNull(
                             service.apply(idempotencyKey),
                             () -> "the call of [" + progress.step() + "] must return a CompletionStage, returned null")
-                    .whenComplete(this::onCallCompleted);
+                    .whenComplete(this::onServiceResponded);
         } catch (Throwable thrown) { // Catch errors too, so that user code can never make the workflow's entity fail.
             onCallCompleted(null, thrown);
         }
@@ -75,7 +83,7 @@ public final class ServiceCallAttempt {
                     }
                     return service.call(idempotencyKey);
                 },
-                this::onCallCompleted);
+                this::onServiceResponded);
     }
 
     /**
@@ -111,5 +119,9 @@ public final class ServiceCallAttempt {
         } else if (result != null && results.get().addLateResult(idempotencyKey, result)) {
             onLateResult.run();
         }
+    }
+
+    private void onServiceResponded(@Nullable Object value, @Nullable Throwable failure) {
+        environment.deliverCallOutcome(workflow, progress.step(), value, failure, this::onCallCompleted);
     }
 }

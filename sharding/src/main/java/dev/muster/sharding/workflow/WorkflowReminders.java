@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Adds a workflow's reminders to the write that changes its progress from {@code previous} to {@code next}. There are
  * three: the next wake-up, the deadline of the current step, and the erasure of the finished workflow.
  */
-record WorkflowReminders(WorkflowHost<?, ?> host, Persisted<?> write, SagaProgress previous, SagaProgress next) {
+public record WorkflowReminders(WorkflowHost<?, ?> host, Persisted<?> write, SagaProgress previous, SagaProgress next) {
     /** An attempt that takes longer than this counts as failed. If its result arrives later, it is still used. */
     private static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
 
@@ -32,7 +32,7 @@ record WorkflowReminders(WorkflowHost<?, ?> host, Persisted<?> write, SagaProgre
     private static final long MIN_STUCK_RENEWAL_MILLIS = 60_000;
 
     private static final String WAKEUP_REMINDER = "workflow: next";
-    private static final String DEADLINE_REMINDER = "workflow: deadline";
+    public static final String DEADLINE_REMINDER = "workflow: deadline";
     private static final String ERASURE_REMINDER = "workflow: end";
 
     /**

@@ -589,7 +589,14 @@ public final class WorkflowRunner<W extends Workflow<W, P>, P> implements Tagged
         behavior.sideEffects().addOutput(new BehaviorOutput.Pipe(pipe -> {
             abandonCurrentAttempt();
             ServiceCallAttempt newAttempt = new ServiceCallAttempt(
-                    host, idempotencyKey(state), state.progress(), pipe, this::stepResults, this::sendRetryToSelf);
+                    host,
+                    behavior.environment(),
+                    workflowName(),
+                    idempotencyKey(state),
+                    state.progress(),
+                    pipe,
+                    this::stepResults,
+                    this::sendRetryToSelf);
             currentAttempt = newAttempt;
             call.start().accept(newAttempt);
         }));

@@ -1,0 +1,25 @@
+package dev.muster.sharding.threads;
+
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the user code of one node: on {@link EntityThreads} in production, and on the test's thread in a simulation. */
+public interface EntityExecutor {
+    /** Returns the executor for entities' mailboxes. */
+    Executor executor();
+
+    /**
+     * Starts a {@code pipeBlocking} or {@code callBlocking} call of an entity type, and returns an action that
+     * interrupts it.
+     *
+     * @throws dev.muster.sharding.Overloaded if the type has too many calls in progress
+     */
+    Runnable startBlockingCall(String typeName, Runnable call);
+
+    /**
+     * Is called before the current thread waits for a reply from the given entity. Returns the error to throw if the
+     * thread is running that same entity, and otherwise null.
+     */
+    @Nullable
+    IllegalStateException checkWaitForReply(String typeName, String entityId);
+}
