@@ -418,6 +418,10 @@ public final class Node implements AutoCloseable {
                     NodeDeclarations.empty().withSettings(Collections.singletonMap("muster.cluster-name", clusterName));
         }
 
+        NodeDeclarations declarations() {
+            return declarations;
+        }
+
         /**
          * Sets the address or host name at which other nodes reach this one. The node also listens on it unless
          * {@link #bind} is used. The default is 127.0.0.1; also set by {@code muster.host}.

@@ -1,0 +1,299 @@
+package dev.muster.runtime;
+
+import dev.muster.runtime.kit.DeclaredApplication;
+import dev.muster.runtime.kit.SeedExplorer;
+import dev.muster.runtime.kit.SeedRun;
+import dev.muster.runtime.kit.TraceFormat;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.InjectedFault;
+import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.simulation.SimulatedCluster;
+import dev.muster.sharding.simulation.StoredEntity;
+import dev.muster.sharding.simulation.Trace;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * Runs a whole application in a unit test: on one thread, in virtual time, and with faults that a seed selects.
+ *
+ * <pre>{@code
+ * ApplicationKit.explore(1000, Bank::node, app -> {
+ *     app.entity(Account.class, "a").await(new Deposit(1000));
+ *     app.injectFaults();
+ *     app.entity(Transfer.class, "1").once("start").ask(Transfer.start(new Plan("a", "b", 300)));
+ *     app.advance(Duration.ofDays(1));
+ *     app.settle();
+ *     assertThat(balance(app, "a") + balance(app, "b")).isEqualTo(1000);
+ * });
+ * }</pre>
+ *
+ * <p>The kit takes the builder that the application starts its nodes with, and runs its entities, workflows, reminders,
+ * outbox messages and consumers on three simulated nodes. They are run by the same code as on a real node. Only the
+ * clock, the threads, the network and the store are replaced, and no port or file is opened. Locks, replicated data and
+ * web pages are not simulated.
+ *
+ * <p>Nothing happens in the background. The application runs only while the test calls {@link #advance} or
+ * {@link #settle}, or waits for a reply with {@code await}, {@code join} or {@code get}. Virtual time starts at
+ * 2026-01-01T00:00:00Z, and each message and store operation takes up to a few milliseconds of it.
+ *
+ * <p>The seed decides every latency and every fault, so a run can be repeated exactly, provided that the application
+ * uses neither the wall clock, nor random numbers, nor other threads. The kit reports code that does.
+ *
+ * <p>A kit must be used by the thread that created it.
+ */
+public final class ApplicationKit implements AutoCloseable {
+    private final SeedRun run;
+
+    /** A test that is run once for each seed. */
+    @FunctionalInterface
+    public interface Scenario {
+        /** Runs the test. Any exception or assertion error fails the seed. */
+        void run(ApplicationKit app) throws Exception;
+    }
+
+    /**
+     * A test that is run once for each seed, with fresh test doubles.
+     *
+     * @param <F> the class that holds the test doubles
+     */
+    @FunctionalInterface
+    public interface FixtureScenario<F> {
+        /** Runs the test. Any exception or assertion error fails the seed. */
+        void run(F fixture, ApplicationKit app) throws Exception;
+    }
+
+    private ApplicationKit(SeedRun run) {
+        this.run = run;
+    }
+
+    /**
+     * Starts an application on an empty store. It runs without faults until {@link #injectFaults} is called.
+     *
+     * @param node the application's builder, which is not started and not changed
+     * @param seed decides the latencies, and therefore the order of concurrent events, and the faults
+     * @throws IllegalArgumentException if a real node would reject one of the entity types
+     */
+    public static ApplicationKit of(Node.Builder node, long seed) {
+        return new ApplicationKit(new SeedRun(node.declarations(), seed, strike -> true));
+    }
+
+    /**
+     * Runs a scenario with the seeds from 1 to {@code seeds}, each on a new application with an empty store.
+     *
+     * <p>The scenario runs more than once for some seeds: the first two are repeated to check that they are
+     * deterministic, and a failing one is run up to 300 times to find the faults that it needs.
+     *
+     * @param node returns the application's builder; it is called for each run
+     * @return how often each kind of fault was injected, which shows whether the scenario exercises anything
+     * @throws AssertionError for the first seed that fails, with the seed, a shortened trace and a Mermaid sequence
+     *     diagram. To debug it, pass the seed to {@link #of}
+     */
+    public static Map<InjectedFault, Long> explore(int seeds, Supplier<Node.Builder> node, Scenario scenario) {
+        return explore(seeds, node, Function.identity(), (builder, app) -> scenario.run(app));
+    }
+
+    /**
+     * Like {@link #explore(int, Supplier, Scenario)}, for a scenario that checks the application's test doubles.
+     *
+     * <pre>{@code
+     * ApplicationKit.explore(1000, FakePayments::new, payments -> Shop.node(payments), (payments, app) -> {
+     *     ...
+     *     assertThat(payments.charges()).hasSize(1);
+     * });
+     * }</pre>
+     *
+     * @param fixture creates the test doubles; it is called for each run
+     * @param node returns the builder of an application that uses them
+     */
+    public static <F> Map<InjectedFault, Long> explore(
+            int seeds, Supplier<F> fixture, Function<? super F, Node.Builder> node, FixtureScenario<F> scenario) {
+        if (seeds < 1) {
+            throw new IllegalArgumentException("seeds must be at least 1, was " + seeds);
+        }
+        return explore(1, seeds, fixture, node, scenario);
+    }
+
+    static <F> Map<InjectedFault, Long> explore(
+            long firstSeed,
+            int seeds,
+            Supplier<F> fixture,
+            Function<? super F, Node.Builder> node,
+            FixtureScenario<F> scenario) {
+        return new SeedExplorer(() -> {
+                    F doubles = fixture.get();
+                    return new SeedExplorer.Trial(
+                            node.apply(doubles).declarations(), run -> scenario.run(doubles, new ApplicationKit(run)));
+                })
+                .explore(firstSeed, seeds);
+    }
+
+    /**
+     * Returns a reference to an entity. The test acts as a caller whose own process never fails.
+     *
+     * <p>Waiting for a reply, or for a stage derived from it, runs the application until the reply arrives. Use
+     * {@link #await} for any other stage, such as one from {@code CompletableFuture.allOf}.
+     *
+     * @throws IllegalArgumentException if the application has no such entity type, or the id is not valid
+     */
+    public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
+        return run.requireOpenCluster().testNode().entity(type, id);
+    }
+
+    /**
+     * Runs the application until a stage completes, and returns its value.
+     *
+     * @throws CompletionException if the stage fails
+     * @throws AssertionError if it does not complete within a day of virtual time
+     */
+    public <T> T await(CompletionStage<T> stage) {
+        CompletableFuture<T> future = stage.toCompletableFuture();
+        run.requireOpenCluster().scheduler().beforeBlocking(future, Long.MAX_VALUE);
+        return future.join();
+    }
+
+    /**
+     * Runs the application for a stretch of virtual time. Time in which nothing is due passes at once.
+     *
+     * @param duration from zero to 100 years
+     * @throws AssertionError if an invariant is violated, or another thread has interfered
+     */
+    public void advance(Duration duration) {
+        run.requireOpenCluster().scheduler().advance(duration);
+    }
+
+    /**
+     * Stops injecting faults, and runs the application until everything that is under way has finished: every ask is
+     * answered, every outbox is empty, every pipe has completed, every due reminder has fired, every workflow has ended,
+     * and every consumer has caught up. It waits for the pauses, timeouts and retries of workflows, however long they
+     * are, but not for timers and reminders that are not yet due.
+     *
+     * @throws AssertionError if some work makes no progress for an hour of virtual time. The message says what waits for
+     *     what
+     */
+    public void settle() {
+        run.settle();
+    }
+
+    /**
+     * Starts injecting faults. The seed selects which kinds occur in this run, how often, and where.
+     *
+     * @param kinds the kinds to select from; all kinds if none is given
+     */
+    public void injectFaults(InjectedFault... kinds) {
+        run.requireOpenCluster().faults().enableSomeOf(List.of(kinds.length == 0 ? InjectedFault.values() : kinds));
+    }
+
+    /** Stops injecting faults. A node that has crashed still takes its time to restart. */
+    public void stopFaults() {
+        run.requireOpenCluster().faults().disableAll();
+    }
+
+    /** Crashes all nodes and restarts them on the same store. */
+    public void restart() {
+        SimulatedCluster cluster = run.requireOpenCluster();
+        cluster.trace().addNote(Trace.TEST, () -> "restarts all nodes");
+        cluster.restartAll();
+        advance(Duration.ZERO);
+    }
+
+    /**
+     * Stops all nodes and restarts them with another release of the application, on the same store. The two releases do
+     * not serve at the same time.
+     */
+    public void switchTo(Node.Builder release) {
+        SimulatedCluster cluster = run.requireOpenCluster();
+        cluster.trace().addNote(Trace.TEST, () -> "restarts all nodes with another release");
+        cluster.switchTo(new DeclaredApplication(release.declarations()));
+        advance(Duration.ZERO);
+    }
+
+    /**
+     * Declares the release to which the fault {@link InjectedFault#NEXT_RELEASE} switches, at most once and at a moment
+     * that the seed selects. Both releases must use the entity classes that the test refers to.
+     */
+    public void nextRelease(Node.Builder release) {
+        run.requireOpenCluster().setNextRelease(new DeclaredApplication(release.declarations()));
+    }
+
+    /**
+     * Adds a check that runs after every step of the application, such as the delivery of a message or a commit.
+     *
+     * <pre>{@code
+     * app.invariant("no overdraft", () -> assertThat((Long) app.state(Account.class, "a")).isNotNegative());
+     * }</pre>
+     *
+     * @param name identifies the invariant in a failure
+     * @param check throws if the invariant is violated. It may call {@link #state}, {@link #events} and {@link #now} and
+     *     read test doubles, but must not send requests
+     */
+    public void invariant(String name, Runnable check) {
+        run.addInvariant(name, check);
+    }
+
+    /**
+     * Returns the state that an entity has committed, or its initial state if it has stored nothing. This reads the
+     * store directly, so it takes no virtual time and is not subject to faults. For a workflow, ask for
+     * {@code Workflow.status()} instead.
+     *
+     * @throws IllegalStateException if the entity type stores nothing
+     */
+    public Object state(Class<? extends Entity<?>> type, String id) {
+        return stored(type, id).state();
+    }
+
+    /**
+     * Returns the events that an entity has committed since it was last erased, including those that have been deleted
+     * after a snapshot. Like {@link #state}, this reads the store directly.
+     */
+    public List<Object> events(Class<? extends Entity<?>> type, String id) {
+        return stored(type, id).events();
+    }
+
+    private StoredEntity stored(Class<?> type, String id) {
+        SimulatedCluster cluster = run.cluster();
+        return new StoredEntity(cluster.store(), cluster.testNode().typeContextOf(type), EntityName.requireValidId(id));
+    }
+
+    /** Returns the virtual time, which {@code now()} in an entity returns too. */
+    public Instant now() {
+        return run.cluster().scheduler().now();
+    }
+
+    /** Returns the seed of this run. */
+    public long seed() {
+        return run.seed();
+    }
+
+    /** Returns random numbers that depend only on the seed, for varying the workload. */
+    public RandomGenerator random() {
+        return run.random();
+    }
+
+    /** Returns the messages, commits and faults so far, one per line. A long trace is cut to its faults and its end. */
+    public String trace() {
+        return TraceFormat.toText(run.cluster().trace());
+    }
+
+    /** Returns the same steps as {@link #trace}, as a Mermaid sequence diagram. */
+    public String sequenceDiagram() {
+        return TraceFormat.toMermaid(run.cluster().trace());
+    }
+
+    SeedRun run() {
+        return run;
+    }
+
+    /** Stops the application without running any more of its code. The trace and the stored data remain readable. */
+    @Override
+    public void close() {
+        run.close();
+    }
+}

@@ -1,0 +1,61 @@
+package dev.muster.sharding.simulation;
+
+import dev.muster.sharding.InjectedFault;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Delays messages and store operations. Those on one channel arrive in the order in which they were sent, and different
+ * channels overtake each other at random. Not thread safe.
+ */
+final class Latencies {
+    private static final Duration MIN_LATENCY = Duration.ofNanos(100_000);
+    private static final Duration MAX_LATENCY = Duration.ofMillis(5);
+    private static final Duration MIN_INJECTED_DELAY = Duration.ofMillis(20);
+    private static final Duration MAX_INJECTED_DELAY = Duration.ofSeconds(8);
+
+    private final VirtualScheduler scheduler;
+    private final FaultInjector faults;
+    private final Trace trace;
+    private final boolean isInstant;
+    private final Map<String, Long> lastArrivalNanos = new HashMap<>();
+    private int inFlightCount;
+
+    Latencies(VirtualScheduler scheduler, FaultInjector faults, Trace trace, boolean isInstant) {
+        this.scheduler = scheduler;
+        this.faults = faults;
+        this.trace = trace;
+        this.isInstant = isInstant;
+    }
+
+    /** Runs {@code arrival} after the channel's latency. An injected delay is reported at {@code participant}. */
+    void transmit(String channel, String participant, Runnable arrival) {
+        long latencyNanos = isInstant ? 0 : faults.drawNanos("latency", channel, MIN_LATENCY, MAX_LATENCY);
+        if (faults.strikes(InjectedFault.DELAY, channel)) {
+            long delayNanos = drawInjectedDelayNanos(channel);
+            trace.addFault(
+                    participant, () -> channel + " is delayed by " + TimeUnit.NANOSECONDS.toMillis(delayNanos) + " ms");
+            latencyNanos += delayNanos;
+        }
+        long arrivalNanos = lastArrivalNanos.merge(channel, scheduler.nanoTime() + latencyNanos, Math::max);
+        transmitUnordered(arrivalNanos - scheduler.nanoTime(), arrival);
+    }
+
+    void transmitUnordered(long delayNanos, Runnable arrival) {
+        inFlightCount++;
+        scheduler.runAfter(delayNanos, () -> {
+            inFlightCount--;
+            arrival.run();
+        });
+    }
+
+    long drawInjectedDelayNanos(String subject) {
+        return faults.drawNanos("delay", subject, MIN_INJECTED_DELAY, MAX_INJECTED_DELAY);
+    }
+
+    boolean isAnythingInFlight() {
+        return inFlightCount > 0;
+    }
+}

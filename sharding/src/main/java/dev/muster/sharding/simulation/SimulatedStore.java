@@ -1,0 +1,189 @@
+package dev.muster.sharding.simulation;
+
+import dev.muster.sharding.InjectedFault;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.routing.EnvelopeSerializer;
+import dev.muster.sharding.storage.StoredEvent;
+import dev.muster.sharding.storage.StoredState;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The in-memory store of a simulation, which outlives its nodes. It adds latency and faults to each operation.
+ *
+ * <p>Operations on one persistence id take effect in the order in which they were started. A write of a crashed node
+ * therefore never lands after the next owner has recovered, which is what the journal fence guarantees in production.
+ * Not thread safe.
+ */
+public final class SimulatedStore {
+    private final SimulatedCluster cluster;
+    private final EnvelopeSerializer serializer;
+    private final NavigableMap<String, StoredData> byPersistenceId = new TreeMap<>();
+    private final List<Runnable> journalListeners = new ArrayList<>();
+    private long lastOrdinal;
+
+    private enum Access {
+        READ,
+        /** A change that nothing acknowledged depends on, such as saving a snapshot. */
+        MAINTENANCE,
+        COMMIT
+    }
+
+    SimulatedStore(SimulatedCluster cluster, EnvelopeSerializer serializer) {
+        this.cluster = cluster;
+        this.serializer = serializer;
+    }
+
+    /** Returns the data of a persistence id, without latency or faults. */
+    public StoredData dataOf(String persistenceId) {
+        return byPersistenceId.computeIfAbsent(persistenceId, id -> new StoredData(serializer));
+    }
+
+    /** Returns the data of all entities of a type by persistence id, without latency or faults. */
+    public SortedMap<String, StoredData> dataOfType(String typeName) {
+        return Collections.unmodifiableSortedMap(byPersistenceId.subMap(typeName + "|", typeName + "}"));
+    }
+
+    /** Adds an action that runs after each commit to the journal. */
+    public void addJournalListener(Runnable listener) {
+        journalListeners.add(listener);
+    }
+
+    CompletableFuture<Boolean> append(String persistenceId, List<PersistentRepr> entries) {
+        return start(Access.COMMIT, persistenceId, data -> {
+            for (PersistentRepr entry : entries) {
+                data.append(new StoredData.JournalEntry(
+                        ++lastOrdinal, entry.sequenceNr(), cluster.scheduler().now(), entry.payload()));
+                traceCommit(persistenceId, entry.payload());
+            }
+            journalListeners.forEach(Runnable::run);
+            return true;
+        });
+    }
+
+    CompletableFuture<Boolean> deleteJournalTo(String persistenceId, long sequenceNr) {
+        return start(Access.COMMIT, persistenceId, data -> {
+            if (sequenceNr > data.highestSequenceNr()) {
+                cluster.trace().addNote(participantOf(persistenceId), () -> "is erased");
+            }
+            data.deleteJournalTo(sequenceNr);
+            return true;
+        });
+    }
+
+    /** Replaces a durable state, or erases it if {@code value} is null. */
+    CompletableFuture<Boolean> writeState(String persistenceId, long revision, @Nullable Object value) {
+        return start(Access.COMMIT, persistenceId, data -> {
+            Object before = data.state().orElse(null);
+            data.writeState(revision, value);
+            if (value == null) {
+                cluster.trace().addNote(participantOf(persistenceId), () -> "is erased");
+            } else if (!(before instanceof StoredState old
+                    && value instanceof StoredState next
+                    && old.state().equals(next.state()))) {
+                traceCommit(persistenceId, value);
+            }
+            return true;
+        });
+    }
+
+    CompletableFuture<Boolean> changeSnapshots(String persistenceId, Consumer<StoredData> change) {
+        return start(Access.MAINTENANCE, persistenceId, data -> {
+            change.accept(data);
+            return true;
+        });
+    }
+
+    <T> CompletableFuture<T> read(String persistenceId, Function<StoredData, T> query) {
+        return start(Access.READ, persistenceId, query);
+    }
+
+    private <T> CompletableFuture<T> start(Access access, String persistenceId, Function<StoredData, T> operation) {
+        CompletableFuture<T> response = new CompletableFuture<>();
+        String participant = participantOf(persistenceId);
+        cluster.latencies().transmit("a store request of " + participant, participant, () -> {
+            Runnable respond;
+            try {
+                T result = execute(access, persistenceId, participant, operation);
+                respond = () -> response.complete(result);
+            } catch (IllegalStateException failure) {
+                respond = () -> response.completeExceptionally(failure);
+            }
+            cluster.latencies().transmit("a store response to " + participant, participant, respond);
+        });
+        return response;
+    }
+
+    private <T> T execute(Access access, String persistenceId, String participant, Function<StoredData, T> operation) {
+        FaultInjector faults = cluster.faults();
+        if (faults.strikes(InjectedFault.STORE_FAILURE, persistenceId)) {
+            cluster.trace().addFault(participant, () -> access == Access.READ ? "a read fails" : "a write fails");
+            throw new IllegalStateException("injected fault: the store is unavailable");
+        }
+        if (access == Access.COMMIT && faults.strikes(InjectedFault.CRASH_BEFORE_COMMIT, persistenceId)) {
+            cluster.crash(nodeIndexOf(persistenceId), participant, "before its write commits");
+            throw new IllegalStateException("injected fault: the writer has crashed");
+        }
+        T result = operation.apply(dataOf(persistenceId));
+        if (access == Access.COMMIT && faults.strikes(InjectedFault.CRASH_AFTER_COMMIT, persistenceId)) {
+            cluster.crash(nodeIndexOf(persistenceId), participant, "after its write has committed");
+        } else if (access != Access.READ && faults.strikes(InjectedFault.UNKNOWN_WRITE_OUTCOME, persistenceId)) {
+            cluster.trace().addFault(participant, () -> "the store reports a failure for a write that has committed");
+            throw new IllegalStateException("injected fault: the write timed out");
+        }
+        return result;
+    }
+
+    private void traceCommit(String persistenceId, Object payload) {
+        TypeProtocol protocol = isShardData(persistenceId)
+                ? null
+                : cluster.findProtocol(entityOf(persistenceId).type());
+        if (protocol != null && payload instanceof StoredEvent stored) {
+            cluster.trace().addToFingerprint(stored.event().cbor().hashCode());
+            cluster.trace()
+                    .addNote(participantOf(persistenceId), () -> "stores " + protocol.decodeEvent(stored.event()));
+        } else if (protocol != null && payload instanceof StoredState stored) {
+            cluster.trace().addToFingerprint(stored.state().cbor().hashCode());
+            cluster.trace()
+                    .addNote(
+                            participantOf(persistenceId),
+                            () -> StoredEntity.describeState(protocol.decodeState(stored.state())));
+        }
+    }
+
+    /** Returns whether the id is that of a shard's own data, which has the form {@code $kind|type|shard}. */
+    private static boolean isShardData(String persistenceId) {
+        return persistenceId.startsWith("$agenda|") || persistenceId.startsWith("$roster|");
+    }
+
+    static EntityName entityOf(String persistenceId) {
+        int separator = persistenceId.indexOf('|');
+        return new EntityName(persistenceId.substring(0, separator), persistenceId.substring(separator + 1));
+    }
+
+    private static String participantOf(String persistenceId) {
+        if (isShardData(persistenceId)) {
+            return SimulatedNode.nameOf(shardOf(persistenceId));
+        }
+        EntityName entity = entityOf(persistenceId);
+        return entity.type().replace("#2", "") + " [" + entity.id() + "]";
+    }
+
+    private int nodeIndexOf(String persistenceId) {
+        return isShardData(persistenceId) ? shardOf(persistenceId) : cluster.nodeIndexOf(entityOf(persistenceId));
+    }
+
+    private static int shardOf(String persistenceId) {
+        return Integer.parseInt(persistenceId.substring(persistenceId.lastIndexOf('|') + 1));
+    }
+}

@@ -1,0 +1,74 @@
+package dev.muster.sharding.simulation;
+
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.delivery.DeliveryState;
+import dev.muster.sharding.entity.EntityTypeContext;
+import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.WorkflowState;
+import dev.muster.sharding.storage.StoredDeliveryState;
+import dev.muster.sharding.storage.StoredEvent;
+import dev.muster.sharding.storage.StoredState;
+import dev.muster.sharding.storage.TypeStorage;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * What one entity has committed to a {@link SimulatedStore}, read without activating the entity or affecting the
+ * simulation.
+ */
+public final class StoredEntity {
+    private final EntityTypeContext typeContext;
+    private final String id;
+    private final StoredData data;
+
+    public StoredEntity(SimulatedStore store, EntityTypeContext typeContext, String id) {
+        this.typeContext = typeContext;
+        this.id = id;
+        this.data = store.dataOf(TypeStorage.persistenceIdOf(typeContext.typeName(), id));
+    }
+
+    /** Returns all events since the last erasure, including those that were deleted after a snapshot. */
+    public List<Object> events() {
+        List<Object> events = new ArrayList<>();
+        for (Object payload : data.history()) {
+            if (payload instanceof StoredEvent stored) {
+                events.add(typeContext.protocol().decodeEvent(stored.event()));
+            }
+        }
+        return Collections.unmodifiableList(events);
+    }
+
+    /** Returns the state that results from the committed writes, which is the initial state if there are none. */
+    public Object state() {
+        if (data.state().orElse(null) instanceof StoredState stored) {
+            return typeContext.protocol().decodeState(stored.state());
+        }
+        EntityBehavior behavior = typeContext.createBehavior(id);
+        events().forEach(behavior::replayEvent);
+        return behavior.state();
+    }
+
+    DeliveryState deliveryState() {
+        DeliveryState state = new DeliveryState(typeContext.retention(), 1);
+        if (data.state().orElse(null) instanceof StoredState stored) {
+            state.apply(stored.deliveryState());
+        }
+        for (Object payload : data.history()) {
+            if (payload instanceof StoredDeliveryState stored) {
+                state.apply(stored.part());
+            }
+        }
+        return state;
+    }
+
+    /** Describes the saving of a durable state for the trace. */
+    static String describeState(Object state) {
+        if (!(state instanceof WorkflowState<?> workflow)) {
+            return "saves " + state;
+        }
+        SagaProgress progress = workflow.progress();
+        return "is " + progress.phase() + (progress.step().isEmpty() ? "" : " at the step [" + progress.step() + "]")
+                + (progress.trouble().isEmpty() ? "" : " after a failure: " + progress.trouble());
+    }
+}

@@ -1,0 +1,334 @@
+package dev.muster.sharding.simulation;
+
+import com.typesafe.config.Config;
+import dev.muster.sharding.threads.Platform;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
+import org.apache.pekko.actor.AbstractScheduler;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.event.LoggingAdapter;
+import org.jspecify.annotations.Nullable;
+import scala.concurrent.ExecutionContext;
+import scala.concurrent.duration.FiniteDuration;
+
+/**
+ * The event loop of a simulation: a virtual clock, the timers, and a queue of tasks that are ready to run. It serves as
+ * the scheduler and the only dispatcher of a Pekko actor system, and as its {@link Platform}.
+ *
+ * <p>Ready tasks run in the order in which they were submitted and take no virtual time. When none is left, the clock
+ * jumps to the next timer. The loop itself therefore makes no random choice: runs differ because messages and store
+ * operations get latencies from the seed.
+ *
+ * <p>Code that blocks on a reply runs the loop recursively, which lets other entities continue in the meantime, as they
+ * would on a node. Not thread safe.
+ */
+public final class VirtualScheduler extends AbstractScheduler implements Platform, Executor {
+    /** The time at which every simulation starts. */
+    public static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+
+    /** The most virtual time for which a thread waits on a future that has no timeout. */
+    static final Duration MAX_WAIT = Duration.ofDays(1);
+
+    /** The most tasks that may run without the clock advancing by a second. More indicate an endless loop. */
+    static final int MAX_TASKS_PER_SECOND = 5_000_000;
+
+    private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Longer delays are cut to this, so that adding one to the clock cannot overflow. */
+    private static final Duration MAX_DELAY = Duration.ofDays(100 * 365);
+
+    private final Queue<Runnable> ready = new ArrayDeque<>();
+    private final PriorityQueue<Timer> timers = new PriorityQueue<>();
+    private Instant wallClockOrigin = START;
+    private long nowNanos;
+    private long timerCount;
+    private long busySecond;
+    private int tasksInBusySecond;
+    private RandomGenerator random = new SplittableRandom(0);
+    private Runnable onClockAdvanced = () -> {};
+    private Runnable afterStep = () -> {};
+    private volatile Thread thread = Thread.currentThread();
+    private int depth;
+    /** Stands for the thread that runs the current task. A recursive run of the loop gets a token of its own. */
+    private Object threadToken = new Object();
+    /** An error of a recursive run. The user code in between may have caught it, so the outer run throws it again. */
+    private @Nullable Error nestedError;
+
+    private static final class Timer implements Cancellable, Comparable<Timer> {
+        private final long dueNanos;
+        private final long number;
+        private @Nullable Runnable task;
+        private boolean isCancelled;
+
+        Timer(long dueNanos, long number, Runnable task) {
+            this.dueNanos = dueNanos;
+            this.number = number;
+            this.task = task;
+        }
+
+        @Override
+        public boolean cancel() {
+            boolean wasPending = task != null;
+            task = null;
+            isCancelled |= wasPending;
+            return wasPending;
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return isCancelled;
+        }
+
+        @Override
+        public int compareTo(Timer other) {
+            return dueNanos == other.dueNanos
+                    ? Long.compare(number, other.number)
+                    : Long.compare(dueNanos, other.dueNanos);
+        }
+    }
+
+    /** Pekko calls this constructor, and requires its signature. */
+    public VirtualScheduler(Config config, LoggingAdapter log, ThreadFactory threads) {}
+
+    /** Discards all timers and hooks, and rewinds the clock for a new simulation. */
+    void reset(long seed) {
+        thread = Thread.currentThread();
+        timers.clear();
+        wallClockOrigin = START;
+        nowNanos = 0;
+        timerCount = 0;
+        tasksInBusySecond = 0;
+        random = new SplittableRandom(seed);
+        onClockAdvanced = () -> {};
+        afterStep = () -> {};
+        nestedError = null;
+    }
+
+    /** Sets the action that runs whenever the clock has advanced, before any task runs at the new time. */
+    void setOnClockAdvanced(Runnable action) {
+        onClockAdvanced = action;
+    }
+
+    /** Sets the action that runs after each step, which is a timer and all the tasks that it made ready. */
+    void setAfterStep(Runnable action) {
+        afterStep = action;
+    }
+
+    /** Sets the wall clock. Timers are unaffected, because they measure elapsed time. */
+    public void setWallClock(Instant now) {
+        wallClockOrigin = now.minusNanos(nowNanos);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        ready.add(task);
+    }
+
+    /** Runs {@code task} after a delay. Timers that are due at the same instant run in the order of their creation. */
+    public Cancellable runAfter(long delayNanos, Runnable task) {
+        Timer timer = new Timer(deadlineAfter(delayNanos), timerCount++, task);
+        timers.add(timer);
+        return timer;
+    }
+
+    private long deadlineAfter(long delayNanos) {
+        long deadline = nowNanos + Math.max(0, Math.min(delayNanos, MAX_DELAY.toNanos()));
+        return deadline < 0 ? Long.MAX_VALUE : deadline;
+    }
+
+    /** Runs everything that becomes due within {@code duration}, and advances the clock by that much. */
+    public void advance(Duration duration) {
+        if (duration.isNegative() || duration.compareTo(MAX_DELAY) > 0) {
+            throw new IllegalArgumentException("the duration must be between zero and 100 years, was " + duration);
+        }
+        runUntil(() -> false, duration.toNanos());
+    }
+
+    /** Runs until {@code isDone} holds after a step, or until the time is up. Returns whether it holds. */
+    public boolean runUntil(BooleanSupplier isDone, long timeoutNanos) {
+        long deadlineNanos = deadlineAfter(timeoutNanos);
+        Object outerToken = threadToken;
+        threadToken = new Object();
+        depth++;
+        try {
+            do {
+                finishStep();
+                if (isDone.getAsBoolean()) {
+                    return true;
+                }
+            } while (startNextTimer(deadlineNanos));
+            advanceClockTo(deadlineNanos);
+            finishStep();
+            return isDone.getAsBoolean();
+        } catch (Error error) {
+            nestedError = depth > 1 ? error : null;
+            throw error;
+        } finally {
+            depth--;
+            threadToken = outerToken;
+        }
+    }
+
+    private void finishStep() {
+        for (Runnable task = ready.poll(); task != null; task = ready.poll()) {
+            countTask();
+            task.run();
+            if (nestedError != null) {
+                throw nestedError;
+            }
+        }
+        if (depth == 1) {
+            afterStep.run();
+        }
+    }
+
+    private void countTask() {
+        if (nowNanos / SECOND_NANOS != busySecond) {
+            busySecond = nowNanos / SECOND_NANOS;
+            tasksInBusySecond = 0;
+        }
+        if (++tasksInBusySecond > MAX_TASKS_PER_SECOND) {
+            throw new AssertionError("More than " + MAX_TASKS_PER_SECOND + " tasks ran within one virtual second;"
+                    + " the application seems to be in an endless loop of messages or pipes");
+        }
+    }
+
+    private boolean startNextTimer(long deadlineNanos) {
+        while (!timers.isEmpty() && timers.element().dueNanos <= deadlineNanos) {
+            Timer timer = timers.remove();
+            Runnable task = timer.task;
+            if (task != null) {
+                timer.task = null;
+                advanceClockTo(timer.dueNanos);
+                ready.add(task);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void advanceClockTo(long timeNanos) {
+        if (timeNanos > nowNanos) { // A recursive run may already have gone further.
+            nowNanos = timeNanos;
+            onClockAdvanced.run();
+        }
+    }
+
+    /** Returns whether the caller is application code or a hook that the loop is running. */
+    public boolean isRunning() {
+        return depth > 0;
+    }
+
+    Object threadToken() {
+        return threadToken;
+    }
+
+    @Override
+    public Cancellable scheduleOnce(FiniteDuration delay, Runnable task, ExecutionContext executor) {
+        return runAfter(delay.toNanos(), () -> executor.execute(task));
+    }
+
+    /** Neither Muster nor Pekko Persistence schedules at a fixed rate. */
+    @Override
+    @SuppressWarnings("deprecation") // The method is abstract, so it has to be implemented.
+    public Cancellable schedule(
+            FiniteDuration initialDelay, FiniteDuration interval, Runnable task, ExecutionContext executor) {
+        throw new UnsupportedOperationException("a simulation has no fixed-rate timers");
+    }
+
+    @Override
+    public double maxFrequency() {
+        return SECOND_NANOS;
+    }
+
+    @Override
+    public long nanoTime() {
+        return nowNanos;
+    }
+
+    @Override
+    public long currentTimeMillis() {
+        return now().toEpochMilli();
+    }
+
+    @Override
+    public Instant now() {
+        return wallClockOrigin.plusNanos(nowNanos);
+    }
+
+    @Override
+    public RandomGenerator random() {
+        return random;
+    }
+
+    @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // Canceling the timer cannot fail.
+    public <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, Duration timeout) {
+        Cancellable timer = runAfter(timeout.toNanos(), () -> future.completeExceptionally(new TimeoutException()));
+        future.whenComplete((value, failure) -> timer.cancel());
+        return future;
+    }
+
+    @Override
+    public <T> CompletableFuture<T> newFuture() {
+        return new SimulatedFuture<>();
+    }
+
+    @Override
+    public long beforeBlocking(Future<?> future, long timeoutNanos) {
+        boolean hasTimeout = timeoutNanos != Long.MAX_VALUE;
+        if (!isLoopThread()) {
+            return timeoutNanos;
+        }
+        if (!future.isDone()
+                && !runUntil(future::isDone, hasTimeout ? timeoutNanos : MAX_WAIT.toNanos())
+                && !hasTimeout) {
+            throw new AssertionError("A future did not complete within a day of virtual time. The kit does not wait for"
+                    + " other threads, so it must depend only on entities and on stages that the test completes");
+        }
+        return 0;
+    }
+
+    /** Returns whether the caller is the thread that runs this loop. Thread safe. */
+    boolean isLoopThread() {
+        return Thread.currentThread().equals(thread);
+    }
+
+    /** A future that runs the loop instead of blocking the only thread that could complete it. */
+    private final class SimulatedFuture<T> extends CompletableFuture<T> {
+        @Override
+        public <U> CompletableFuture<U> newIncompleteFuture() {
+            return newFuture();
+        }
+
+        @Override
+        public T join() {
+            beforeBlocking(this, Long.MAX_VALUE);
+            return super.join();
+        }
+
+        @Override
+        public T get() throws InterruptedException, ExecutionException {
+            beforeBlocking(this, Long.MAX_VALUE);
+            return super.get();
+        }
+
+        @Override
+        public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+            return super.get(beforeBlocking(this, unit.toNanos(timeout)), TimeUnit.NANOSECONDS);
+        }
+    }
+}
