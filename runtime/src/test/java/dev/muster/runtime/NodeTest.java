@@ -328,7 +328,8 @@ class NodeTest {
                     .isInstanceOf(StartFailure.class)
                     .hasMessageContaining("keeps its events in the journal " + there + " (identity ")
                     .hasMessageContaining("but this node in " + here + " (identity ")
-                    .hasMessageContaining("give all nodes on this machine the same data directory (muster.data; a relative path");
+                    .hasMessageContaining(
+                            "give all nodes on this machine the same data directory (muster.data; a relative path");
             try (Node friend = stranger.data(there).start()) {
                 assertThat(friend.membership().members()).hasSize(2);
             }

@@ -206,7 +206,8 @@ class JoinCompatibilityTest {
 
         assertThat(roundTrip(more)).isEqualTo(more);
         assertThat(JoinCompatibility.findIncompatibility("a:1", own, (Hello.Response) roundTrip(more)))
-                .hasValueSatisfying(text -> assertThat(text).contains("only this node has [Paint.Colour enum A_CONSTANT"));
+                .hasValueSatisfying(
+                        text -> assertThat(text).contains("only this node has [Paint.Colour enum A_CONSTANT"));
     }
 
     @Test
