@@ -29,7 +29,7 @@ public final class SimulatedStore {
     private final SimulatedCluster cluster;
     private final EnvelopeSerializer serializer;
     private final NavigableMap<String, StoredData> byPersistenceId = new TreeMap<>();
-    private final List<Runnable> journalListeners = new ArrayList<>();
+    private final List<Consumer<String>> journalListeners = new ArrayList<>();
     private long lastOrdinal;
 
     private enum Access {
@@ -54,8 +54,8 @@ public final class SimulatedStore {
         return Collections.unmodifiableSortedMap(byPersistenceId.subMap(typeName + "|", typeName + "}"));
     }
 
-    /** Adds an action that runs after each commit to the journal. */
-    public void addJournalListener(Runnable listener) {
+    /** Adds an action that receives the persistence id of each commit to the journal. */
+    public void addJournalListener(Consumer<String> listener) {
         journalListeners.add(listener);
     }
 
@@ -66,7 +66,7 @@ public final class SimulatedStore {
                         ++lastOrdinal, entry.sequenceNr(), cluster.scheduler().now(), entry.payload()));
                 traceCommit(persistenceId, entry.payload());
             }
-            journalListeners.forEach(Runnable::run);
+            journalListeners.forEach(listener -> listener.accept(persistenceId));
             return true;
         });
     }

@@ -1,6 +1,7 @@
 package dev.muster.sharding.simulation;
 
 import dev.muster.sharding.routing.EnvelopeSerializer;
+import dev.muster.sharding.storage.StoredDeliveryState;
 import java.io.NotSerializableException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,6 +27,7 @@ public final class StoredData {
     /** The journal's payloads since the last erasure, including those that were deleted after a snapshot. */
     private final List<Object> history = new ArrayList<>();
 
+    private @Nullable JournalEntry lastDeletedEvent;
     private long highestSequenceNr;
     private @Nullable Object state;
     private long revision;
@@ -57,6 +59,11 @@ public final class StoredData {
 
     /** Deletes journal entries. A number above the highest one erases the entity, and new entries continue from it. */
     void deleteJournalTo(long sequenceNr) {
+        for (JournalEntry entry : journal.headMap(sequenceNr, true).values()) {
+            if (!(entry.payload() instanceof StoredDeliveryState)) {
+                lastDeletedEvent = entry;
+            }
+        }
         journal.headMap(sequenceNr, true).clear();
         if (sequenceNr > highestSequenceNr && sequenceNr != Long.MAX_VALUE) {
             highestSequenceNr = sequenceNr;
@@ -99,6 +106,11 @@ public final class StoredData {
 
     public Optional<SelectedSnapshot> latestSnapshot(long maxSequenceNr) {
         return Optional.ofNullable(snapshots.floorEntry(maxSequenceNr)).map(Map.Entry::getValue);
+    }
+
+    /** Returns the entry in whose place the event log reports a gap. */
+    Optional<JournalEntry> lastDeletedEvent() {
+        return Optional.ofNullable(lastDeletedEvent);
     }
 
     public long highestSequenceNr() {
