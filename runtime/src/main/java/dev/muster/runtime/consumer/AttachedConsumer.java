@@ -1,69 +1,45 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EntityEvent;
-import dev.muster.persistence.EventLog;
-import dev.muster.runtime.Node;
 import dev.muster.runtime.consumer.LayoutElection.Vote;
-import dev.muster.sharding.Sharding;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
-import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.Member;
 
 /**
- * The runtime state of one consumer on a started node: its thread pool, its target and its access to the event log. All
+ * The runtime state of one consumer on a started node: its thread pool and its target. All
  * of the consumer's shares (partitions) on the node use the same instance. Thread safe.
  */
 final class AttachedConsumer<V> {
     private static final Duration VOTE_TIMEOUT = Duration.ofSeconds(5);
 
-    private final Node node;
-    private final Sharding sharding;
-    private final Class<?> entityClass;
+    private final ConsumerDefinition<V> definition;
+    private final ConsumerHost host;
     private final String typeName;
     private final String key;
-    private final EventLog eventLog;
-    private final ExecutorService executor;
+    private final Executor executor;
     private final ConsumerTarget<V> target;
     private final LongAdder failureCount = new LongAdder();
 
-    AttachedConsumer(ConsumerDefinition<V> definition, Node node, Sharding sharding) {
-        this.node = node;
-        this.sharding = sharding;
-        this.entityClass = definition.entityClass();
-        this.typeName = sharding.storedName(entityClass);
-        this.key = definition.name() + "|" + typeName;
-        this.eventLog = EventLog.of(node.system());
-        this.executor =
-                newExecutor(definition.name(), node.system().dynamicAccess().classLoader());
-        this.target = definition.targetFactory().apply(node, executor);
-        node.system().classicSystem().registerOnTermination((Runnable) executor::shutdownNow);
+    AttachedConsumer(ConsumerDefinition<V> definition, ConsumerHost host) {
+        this.definition = definition;
+        this.host = host;
+        this.typeName = host.storedName(definition.entityClass());
+        this.key = ShareId.consumerKey(definition.name(), typeName);
+        this.executor = host.newExecutor(definition.name());
+        this.target = definition.targetFactory().apply(host, executor);
     }
 
-    /**
-     * Creates an unbounded pool, which is safe because each share runs one task at a time. Idle threads exit after a
-     * minute.
-     */
-    private static ExecutorService newExecutor(String name, ClassLoader classLoader) {
-        AtomicInteger threadCount = new AtomicInteger();
-        return Executors.newCachedThreadPool(task -> {
-            Thread thread = new Thread(task, "muster-consumer-" + name + "-" + threadCount.incrementAndGet());
-            thread.setDaemon(true);
-            thread.setContextClassLoader(classLoader);
-            return thread;
-        });
+    ConsumerHost host() {
+        return host;
     }
 
-    Node node() {
-        return node;
+    boolean sendsMessages() {
+        return definition.sendsMessages();
     }
 
     /** Returns the consumer's name and entity type, as in {@code bills|Order}. */
@@ -73,10 +49,6 @@ final class AttachedConsumer<V> {
 
     String typeName() {
         return typeName;
-    }
-
-    EventLog eventLog() {
-        return eventLog;
     }
 
     /** Returns the consumer's own thread pool. The consumer's user code never runs on any other thread. */
@@ -98,29 +70,10 @@ final class AttachedConsumer<V> {
                 .toList();
     }
 
-    boolean isEventOrGap(EntityEvent<Object> stored) {
-        return stored.isGap() || sharding.isStoredEvent(stored.event());
-    }
-
     /** Decodes a stored event. This runs user code, namely the event's constructor and its upcasts. */
     @SuppressWarnings("unchecked") // An entity type with events of type V decodes only values of V.
     EntityEvent<V> decode(EntityEvent<Object> stored) {
-        return stored.map(event -> (V) sharding.storedEvent(entityClass, event));
-    }
-
-    LayoutElection newElection() {
-        return new LayoutElection(
-                this::allMembersSupportStripes,
-                node.system().settings().config().getBoolean("muster.keep-rollback"));
-    }
-
-    boolean allMembersSupportStripes() {
-        for (Member member : Cluster.get(node.system()).state().getMembers()) {
-            if (!member.hasRole(Consumers.STRIPES_ROLE)) {
-                return false;
-            }
-        }
-        return true;
+        return stored.map(event -> (V) host.decodeEvent(definition.entityClass(), event));
     }
 
     /**
@@ -130,7 +83,7 @@ final class AttachedConsumer<V> {
     CompletionStage<List<Vote>> collectVotes() {
         CompletableFuture<List<Vote>> result = new CompletableFuture<>();
         List<CompletableFuture<Vote>> votes = shareIds().stream()
-                .map(shareId -> node.entity(ConsumerShare.class, shareId.entityId())
+                .map(shareId -> host.entity(ConsumerShare.class, shareId.entityId())
                         .ask(new ConsumerShare.GetVote(), VOTE_TIMEOUT)
                         .handle((vote, failure) -> {
                             if (vote == Vote.RANGES || vote == Vote.STRIPES) {

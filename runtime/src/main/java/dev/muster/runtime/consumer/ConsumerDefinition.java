@@ -1,7 +1,6 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EntityEvent;
-import dev.muster.runtime.Node;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
@@ -13,10 +12,14 @@ import java.util.function.Function;
  *
  * @param name the name under which the consumer's offsets are stored
  * @param entityClass the entity class whose events the consumer reads
+ * @param sendsMessages whether the target is other entities
  * @param targetFactory creates the target, given the started node and the consumer's thread pool
  */
 public record ConsumerDefinition<V>(
-        String name, Class<?> entityClass, BiFunction<Node, Executor, ConsumerTarget<V>> targetFactory) {
+        String name,
+        Class<?> entityClass,
+        boolean sendsMessages,
+        BiFunction<ConsumerHost, Executor, ConsumerTarget<V>> targetFactory) {
     private static final String NAME_PATTERN = "[A-Za-z0-9_.-]{1,100}";
 
     public ConsumerDefinition {
@@ -32,13 +35,14 @@ public record ConsumerDefinition<V>(
         return new ConsumerDefinition<>(
                 name,
                 entityClass,
-                (node, executor) ->
-                        new SequentialTarget<>(executor, new EntityForwardingHandler<>(node, executor, function)));
+                true,
+                (host, executor) ->
+                        new SequentialTarget<>(executor, new EntityForwardingHandler<>(host, executor, function)));
     }
 
     /** Defines a consumer that writes to an SQL database. */
     public static <V> ConsumerDefinition<V> forSql(String name, Class<?> entityClass, Sql<V> sql) {
-        return new ConsumerDefinition<>(name, entityClass, (node, executor) -> new SqlTarget<>(executor, sql));
+        return new ConsumerDefinition<>(name, entityClass, false, (host, executor) -> new SqlTarget<>(executor, sql));
     }
 
     /** Defines a consumer that calls a function at least once for each event. */
@@ -49,6 +53,7 @@ public record ConsumerDefinition<V>(
         return new ConsumerDefinition<>(
                 name,
                 entityClass,
-                (node, executor) -> new SequentialTarget<>(executor, (batch, event) -> function.apply(event)));
+                false,
+                (host, executor) -> new SequentialTarget<>(executor, (batch, event) -> function.apply(event)));
     }
 }

@@ -36,8 +36,10 @@ import org.slf4j.Logger;
  * <p>A failure stays in the status report until a retry gets past its cause: the target opens, the failing event is
  * handled, or the event log turns out to have no more events to handle.
  */
-@Wire("muster-consumer")
+@Wire(ConsumerShare.TYPE_NAME)
 final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.OffsetState> implements Drainable {
+    static final String TYPE_NAME = "muster-consumer";
+
     private static final Logger LOG = OneLineLogger.of(ConsumerShare.class);
     private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
     private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
@@ -52,6 +54,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     private static final int REPORTS_UNTIL_TIMEOUT = 30;
 
     private static final String RETRY_TIMER = "try again";
+    private static final String REPORT_TIMER = "report";
 
     private enum Phase {
         OPENING,
@@ -164,6 +167,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
 
     private Phase phase = Phase.BACKING_OFF;
     private boolean isDraining;
+    private boolean isReportTimerRunning;
     private int consecutiveFailures;
     private @Nullable Failure failure;
     private @Nullable Instant waitingSince;
@@ -204,6 +208,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         on(TellReport.class, tell -> {
             checkForStall();
             publishReport();
+            stopReportTimerIfIdle();
             return done();
         });
     }
@@ -211,7 +216,6 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     @Override
     protected void onActivate() {
         openReader(state());
-        timers().every("report", REPORT_INTERVAL, new TellReport());
     }
 
     @Override
@@ -286,7 +290,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             return;
         }
         if (election == null) {
-            election = attached.newElection();
+            election = attached.host().newElection();
         }
         long currentAttempt = consumers.nextAttemptId();
         attempt = currentAttempt;
@@ -416,6 +420,18 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         phase = nextPhase;
         lastSeenEventKey = null;
         reportsWithoutProgress = 0;
+        if (!isReportTimerRunning) {
+            isReportTimerRunning = true;
+            timers().every(REPORT_TIMER, REPORT_INTERVAL, new TellReport());
+        }
+    }
+
+    /** A healthy share that waits for events has nothing to check or report until it enters another phase. */
+    private void stopReportTimerIfIdle() {
+        if (phase == Phase.READING && reportsWithoutProgress > 1 && failure == null) {
+            isReportTimerRunning = false;
+            timers().cancel(REPORT_TIMER);
+        }
     }
 
     /**

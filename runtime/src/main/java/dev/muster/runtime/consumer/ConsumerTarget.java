@@ -35,8 +35,7 @@ interface ConsumerTarget<V> {
     CompletionStage<BatchOutcome> handleBatch(EventBatch<V> batch);
 
     /**
-     * Ends the current run of a paused consumer. Once the stage completes, no event of that run can take effect
-     * anymore, and any offsets that the target stored are deleted.
+     * Ends the current run of a paused consumer by deleting any offsets that the target has stored.
      */
     CompletionStage<?> endRun(String consumerKey);
 }

@@ -5,24 +5,24 @@ import dev.muster.membership.swim.MembershipView;
 import dev.muster.persistence.cassandra.CassandraSettings;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeSettings;
-import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.bridge.Forwarder;
+import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BinaryOperator;
 import java.util.function.ToDoubleFunction;
@@ -38,9 +38,10 @@ public final class Consumers {
     public static final String STRIPES_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "consumer-stripes";
 
     private static final Logger LOG = OneLineLogger.of(Consumers.class);
-    /** A report older than this is ignored, because its share is no longer on this node. */
+    /** A report older than this is ignored, because its share is idle or no longer on this node. */
     private static final Duration REPORT_EXPIRY = Duration.ofSeconds(30);
 
+    private static final Duration ACTIVATION_RETRY_DELAY = Duration.ofSeconds(1);
     private static final EntitySettings SHARE_SETTINGS =
             EntitySettings.defaults().withAskTimeout(Duration.ofSeconds(30)).withRemember(Remember.ENTITIES);
 
@@ -52,6 +53,8 @@ public final class Consumers {
     private final Set<String> loggedMissingConsumers = ConcurrentHashMap.newKeySet();
     /** Empty until {@link #attach} is called. */
     private volatile Map<String, AttachedConsumer<?>> consumersByName = Map.of();
+
+    private volatile Platform platform = Platform.Real.INSTANCE;
 
     private record TimestampedReport(ConsumerShare.StatusReport statusReport, long atNanos) {}
 
@@ -73,15 +76,23 @@ public final class Consumers {
      * type of a consumer.
      */
     public void attach(Node node, Sharding sharding) {
-        Map<String, AttachedConsumer<?>> byName = new LinkedHashMap<>();
+        if (definitions.isEmpty()) {
+            return; // The node may have no journal, so its event log must not be opened.
+        }
         for (ConsumerDefinition<?> definition : definitions) {
             String typeName = sharding.storedName(definition.entityClass());
             if (node.settings().storage().store() == NodeSettings.Storage.Store.CASSANDRA) {
                 requireFencedWrites(
                         CassandraSettings.from(node.system().settings().config()), definition.name(), typeName);
             }
-            byName.put(definition.name(), new AttachedConsumer<>(definition, node, sharding));
         }
+        attach(new NodeConsumerHost(node, sharding));
+    }
+
+    void attach(ConsumerHost host) {
+        Map<String, AttachedConsumer<?>> byName = new LinkedHashMap<>();
+        definitions.forEach(definition -> byName.put(definition.name(), new AttachedConsumer<>(definition, host)));
+        platform = host.platform();
         consumersByName = byName;
     }
 
@@ -101,20 +112,21 @@ public final class Consumers {
      * Activates every share of every consumer. Shares are remembered entities, so afterward they restart automatically
      * when their shard moves.
      */
-    public void activateShares(Node node) {
-        consumersByName
-                .values()
-                .forEach(consumer -> consumer.shareIds()
-                        .forEach(shareId ->
-                                activateWithRetry(node, node.entity(ConsumerShare.class, shareId.entityId()))));
+    public void activateShares() {
+        for (AttachedConsumer<?> consumer : consumersByName.values()) {
+            consumer.shareIds().forEach(shareId -> activateWithRetry(consumer.host(), shareId));
+        }
     }
 
-    private static void activateWithRetry(Node node, EntityRef<ConsumerShare> share) {
-        CompletionStage<?> unused = share.ask(new ConsumerShare.Wake()).whenComplete((done, failure) -> {
-            if (failure != null && !node.system().whenTerminated().isCompleted()) {
-                CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(() -> activateWithRetry(node, share));
-            }
-        });
+    static void activateWithRetry(ConsumerHost host, ShareId shareId) {
+        if (!host.isRunning()) {
+            return;
+        }
+        CompletionStage<?> unused = host.entity(ConsumerShare.class, shareId.entityId())
+                .ask(new ConsumerShare.Wake())
+                .exceptionallyCompose(failure -> host.platform()
+                        .orTimeout(new CompletableFuture<Void>(), ACTIVATION_RETRY_DELAY)
+                        .whenComplete((never, elapsed) -> activateWithRetry(host, shareId)));
     }
 
     /**
@@ -191,7 +203,13 @@ public final class Consumers {
     }
 
     void onShareReport(String shareId, ConsumerShare.StatusReport statusReport) {
-        reports.put(shareId, new TimestampedReport(statusReport, System.nanoTime()));
+        reports.put(shareId, new TimestampedReport(statusReport, platform.nanoTime()));
+    }
+
+    /** Returns why a share is stalled, if it is on this node and has reported a failure. */
+    Optional<String> findFailure(ShareId shareId) {
+        return Optional.ofNullable(reports.get(shareId.entityId()))
+                .flatMap(report -> report.statusReport().failure());
     }
 
     void onShareStopped(String shareId) {
@@ -201,7 +219,7 @@ public final class Consumers {
 
     /** Returns, for each consumer, how long the oldest unhandled event of its shares on this node has been waiting. */
     public SortedMap<String, Double> lagSecondsByConsumer() {
-        Instant now = Instant.now();
+        Instant now = platform.now();
         return aggregateReports(statusReport -> statusReport.lagAt(now).toMillis() / 1000.0, Math::max);
     }
 
@@ -222,7 +240,7 @@ public final class Consumers {
             ToDoubleFunction<ConsumerShare.StatusReport> extractor, BinaryOperator<Double> combiner) {
         SortedMap<String, Double> values = new TreeMap<>();
         consumersByName.keySet().forEach(name -> values.put(name, 0.0));
-        long nowNanos = System.nanoTime();
+        long nowNanos = platform.nanoTime();
         reports.forEach((shareId, timestampedReport) -> {
             String name = shareId.substring(0, shareId.indexOf('|'));
             if (values.containsKey(name) && nowNanos - timestampedReport.atNanos() < REPORT_EXPIRY.toNanos()) {

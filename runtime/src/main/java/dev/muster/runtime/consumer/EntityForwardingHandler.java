@@ -1,7 +1,6 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EntityEvent;
-import dev.muster.runtime.Node;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
@@ -27,19 +26,20 @@ final class EntityForwardingHandler<V> implements SequentialTarget.EventHandler<
     /** Multiplied by the forwarder's ask timeout, this is about as long as the time limit for one event. */
     private static final int MAX_ATTEMPTS = 60;
 
-    private final Node node;
+    private final ConsumerHost host;
     private final Executor executor;
     private final BiConsumer<? super EntityEvent<V>, ? super Sender> function;
 
-    EntityForwardingHandler(Node node, Executor executor, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
-        this.node = node;
+    EntityForwardingHandler(
+            ConsumerHost host, Executor executor, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
+        this.host = host;
         this.executor = executor;
         this.function = function;
     }
 
     @Override
     public CompletionStage<?> handle(EventBatch<V> batch, EntityEvent<V> event) {
-        EntityRef<Forwarder> forwarder = node.entity(
+        EntityRef<Forwarder> forwarder = host.entity(
                 Forwarder.class,
                 NameShortener.shorten(
                         batch.shareId().consumerKey() + "|" + event.persistenceId(),
@@ -92,12 +92,6 @@ final class EntityForwardingHandler<V> implements SequentialTarget.EventHandler<
     }
 
     private <E extends Entity<E>> ForwardedMessage encodeMessage(Class<E> type, String id, Request<E, ?> message) {
-        return ForwardedMessage.of(node.entity(type, id), message);
-    }
-
-    @Override
-    public CompletionStage<?> endRun(String consumer) {
-        return CompletableFuture.runAsync(
-                () -> new DeliveryBarrier(node, consumer, DeliveryBarrier.MAX_STALL).awaitAllDelivered(), executor);
+        return ForwardedMessage.of(host.entity(type, id), message);
     }
 }

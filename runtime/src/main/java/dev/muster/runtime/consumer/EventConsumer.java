@@ -69,8 +69,17 @@ public final class EventConsumer {
      *     its messages for 30 seconds. After a failure, call this method again before you delete any output
      */
     public CompletionStage<Void> reset() {
-        return pause().thenCompose(paused -> consumer.target().endRun(consumer.key()))
+        return pause().thenCompose(paused -> awaitMessagesDelivered())
+                .thenCompose(delivered -> consumer.target().endRun(consumer.key()))
                 .thenCompose(forgotten -> resetAllShares());
+    }
+
+    private CompletionStage<Void> awaitMessagesDelivered() {
+        if (!consumer.sendsMessages()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        DeliveryBarrier barrier = new DeliveryBarrier(node, consumer.key(), DeliveryBarrier.MAX_STALL);
+        return CompletableFuture.runAsync(barrier::awaitAllDelivered, consumer.executor());
     }
 
     /**
@@ -79,7 +88,7 @@ public final class EventConsumer {
      * one it has seen. The shares' numbers can differ if an earlier reset reached only some of them.
      */
     private CompletionStage<Void> resetAllShares() {
-        if (!consumer.allMembersSupportStripes()) {
+        if (!NodeConsumerHost.allMembersSupportStripes(node)) {
             return sendToAllShares(new ConsumerShare.SetBack());
         }
         return askAllShares(new ConsumerShare.GetRun())

@@ -44,6 +44,13 @@ final class LayoutElection {
         this.keepsRollback = keepsRollback;
     }
 
+    /** Returns an election whose result is known without a vote. */
+    static LayoutElection decided(ShareLayout layout) {
+        LayoutElection election = new LayoutElection(() -> true, false);
+        election.onOffsetRead(layout);
+        return election;
+    }
+
     /** Records the layout of the share's stored offset. The argument is null if the share has no offset. */
     synchronized void onOffsetRead(@Nullable ShareLayout storedLayout) {
         isOffsetKnown = true;

@@ -16,11 +16,6 @@ final class SequentialTarget<V> implements ConsumerTarget<V> {
     @FunctionalInterface
     interface EventHandler<V> {
         CompletionStage<?> handle(EventBatch<V> batch, EntityEvent<V> event);
-
-        /** Ends the consumer's current run; see {@link ConsumerTarget#endRun}. */
-        default CompletionStage<?> endRun(String consumer) {
-            return CompletableFuture.completedFuture(null);
-        }
     }
 
     private final Executor executor;
@@ -95,6 +90,6 @@ final class SequentialTarget<V> implements ConsumerTarget<V> {
 
     @Override
     public CompletionStage<?> endRun(String consumer) {
-        return eventHandler.endRun(consumer);
+        return CompletableFuture.completedFuture(null);
     }
 }

@@ -10,6 +10,10 @@ record ShareId(String consumerKey, int index) {
     /** The number of shares per consumer. It cannot change, because stored offsets depend on it. */
     static final int SHARE_COUNT = 16;
 
+    static String consumerKey(String consumerName, String typeName) {
+        return consumerName + "|" + typeName;
+    }
+
     /** Returns the id of the {@link ConsumerShare} entity that runs this share. */
     String entityId() {
         return consumerKey + "|" + index;

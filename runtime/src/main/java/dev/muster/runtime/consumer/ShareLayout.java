@@ -38,9 +38,13 @@ enum ShareLayout {
         return new EventOffset(prefix + logOffset.text());
     }
 
+    EventOffset toLogOffset(EventOffset stored) {
+        return new EventOffset(stored.text().substring(prefix.length()));
+    }
+
     Source<EntityEvent<Object>, NotUsed> readEvents(
             EventLog eventLog, String entityType, int share, EventOffset stored) {
-        EventOffset after = new EventOffset(stored.text().substring(prefix.length()));
+        EventOffset after = toLogOffset(stored);
         return this == STRIPES
                 ? eventLog.stripe(entityType, share, ShareId.SHARE_COUNT, after)
                 : eventLog.events(entityType, Slices.share(share, ShareId.SHARE_COUNT), after);

@@ -1,23 +1,17 @@
 package dev.muster.runtime.consumer;
 
-import dev.muster.membership.NodeLease;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
-import dev.muster.persistence.Slices;
+import dev.muster.runtime.consumer.ConsumerHost.EventFeed;
 import dev.muster.runtime.consumer.ConsumerTarget.BatchOutcome;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.apache.pekko.NotUsed;
-import org.apache.pekko.stream.Attributes;
-import org.apache.pekko.stream.javadsl.Sink;
-import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
-import org.apache.pekko.stream.javadsl.Source;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,14 +26,14 @@ import org.jspecify.annotations.Nullable;
 final class ShareReader<V> {
     static final int MAX_BATCH_SIZE = 100;
 
-    private static final long ELECTION_RETRY_MILLIS = 200;
+    private static final Duration ELECTION_RETRY_DELAY = Duration.ofMillis(200);
     private static final long ELECTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final AttachedConsumer<V> consumer;
     private final ShareId shareId;
     private final long run;
     private final LayoutElection election;
-    private final NodeLease lease;
+    private final ConsumerHost host;
     private final CompletionStage<?> previousReaderIdle;
     private final CompletableFuture<Instant> closed = new CompletableFuture<>();
 
@@ -53,7 +47,7 @@ final class ShareReader<V> {
 
     private volatile BatchControl control = new BatchControl(this::shouldStop);
     private volatile CompletionStage<?> inProgress;
-    private @Nullable SinkQueueWithCancel<List<EntityEvent<Object>>> queue;
+    private @Nullable EventFeed feed;
 
     /**
      * Creates a reader that does not start before the share's previous reader on this node has finished its last event.
@@ -68,7 +62,7 @@ final class ShareReader<V> {
         this.shareId = new ShareId(consumer.key(), share);
         this.run = from.run();
         this.election = election;
-        this.lease = NodeLease.of(consumer.node().system());
+        this.host = consumer.host();
         this.previousReaderIdle = previousReaderIdle;
         this.inProgress = previousReaderIdle;
         this.offset = new EventOffset(from.offset());
@@ -91,40 +85,22 @@ final class ShareReader<V> {
             return CompletableFuture.completedFuture(storedTimeOrNow(pendingEvents.get(0)));
         }
         try {
-            SinkQueueWithCancel<List<EntityEvent<Object>>> events = getOrStartEventStream();
-            return events == null ? closed : events.pull().thenApply(this::onBatchRead);
+            EventFeed events = getOrOpenFeed();
+            return events == null ? closed : events.nextBatch().thenApply(this::onBatchRead);
         } catch (RuntimeException failed) {
             return CompletableFuture.failedFuture(failed);
         }
     }
 
-    private synchronized @Nullable SinkQueueWithCancel<List<EntityEvent<Object>>> getOrStartEventStream() {
-        if (queue == null && !closed.isDone()) {
-            ShareLayout currentLayout = layout;
-            Source<EntityEvent<Object>, NotUsed> entries = currentLayout == null
-                    ? consumer.eventLog().events(consumer.typeName(), Slices.ALL, EventOffset.START)
-                    : currentLayout.readEvents(consumer.eventLog(), consumer.typeName(), shareId.index(), offset);
-            queue = entries.filter(consumer::isEventOrGap)
-                    .take(currentLayout == null ? 1 : Long.MAX_VALUE)
-                    .batch(MAX_BATCH_SIZE, ShareReader::newListOf, ShareReader::append)
-                    .runWith(
-                            Sink.<List<EntityEvent<Object>>>queue().withAttributes(Attributes.inputBuffer(1, 1)),
-                            consumer.node().system());
+    private synchronized @Nullable EventFeed getOrOpenFeed() {
+        if (feed == null && !closed.isDone()) {
+            feed = host.openFeed(consumer.typeName(), shareId, layout, offset);
         }
-        return queue;
+        return feed;
     }
 
-    private static <T> List<T> newListOf(T first) {
-        return append(new ArrayList<>(), first);
-    }
-
-    private static <T> List<T> append(List<T> list, T element) {
-        list.add(element);
-        return list;
-    }
-
-    private Instant onBatchRead(Optional<List<EntityEvent<Object>>> next) {
-        pendingEvents = next.orElseThrow(() -> new IllegalStateException("the event log stream ended unexpectedly"));
+    private Instant onBatchRead(List<EntityEvent<Object>> batch) {
+        pendingEvents = batch;
         return storedTimeOrNow(pendingEvents.get(0));
     }
 
@@ -132,8 +108,8 @@ final class ShareReader<V> {
      * Returns the time at which an event was stored, or the current time if it has none because an earlier release
      * stored it.
      */
-    private static Instant storedTimeOrNow(EntityEvent<?> event) {
-        return event.storedAt().equals(Instant.EPOCH) ? Instant.now() : event.storedAt();
+    private Instant storedTimeOrNow(EntityEvent<?> event) {
+        return event.storedAt().equals(Instant.EPOCH) ? host.platform().now() : event.storedAt();
     }
 
     /** Handles the events that have been read. The stage never fails; a failure is reported in its outcome. */
@@ -191,14 +167,15 @@ final class ShareReader<V> {
     private CompletionStage<BatchOutcome> waitBeforeNextElectionRound() {
         Long startNanos = electionStartNanos;
         if (startNanos == null) {
-            electionStartNanos = System.nanoTime();
-        } else if (System.nanoTime() - startNanos > ELECTION_TIMEOUT_NANOS) {
+            electionStartNanos = host.platform().nanoTime();
+        } else if (host.platform().nanoTime() - startNanos > ELECTION_TIMEOUT_NANOS) {
             throw new IllegalStateException(
                     "a new consumer cannot start until all of its shares have read their offsets; check that "
                             + "every node has the consumer and can reach its target");
         }
-        return new CompletableFuture<BatchOutcome>()
-                .completeOnTimeout(new BatchOutcome(0, null, null), ELECTION_RETRY_MILLIS, TimeUnit.MILLISECONDS);
+        return host.platform()
+                .orTimeout(new CompletableFuture<BatchOutcome>(), ELECTION_RETRY_DELAY)
+                .exceptionally(elapsed -> new BatchOutcome(0, null, null));
     }
 
     /**
@@ -212,7 +189,7 @@ final class ShareReader<V> {
                 ? CompletableFuture.completedFuture(null)
                 : consumer.target().storeInitialOffset(shareId, first, control);
         return stored.thenApply(done -> {
-            cancelEventStream();
+            cancelFeed();
             pendingEvents = List.of();
             layout = elected;
             return new BatchOutcome(0, isUnchanged ? null : first, null);
@@ -229,7 +206,7 @@ final class ShareReader<V> {
      * already be running elsewhere.
      */
     private boolean shouldStop() {
-        return isHalted || closed.isDone() || !lease.isValid();
+        return isHalted || closed.isDone() || !host.hasLease();
     }
 
     /** Returns the event in progress, or the last one that was started in this batch. */
@@ -267,13 +244,13 @@ final class ShareReader<V> {
     /** Stops reading. The event in progress finishes, but no further event starts. */
     synchronized void close() {
         closed.completeExceptionally(new IllegalStateException("closed"));
-        cancelEventStream();
+        cancelFeed();
     }
 
-    private synchronized void cancelEventStream() {
-        if (queue != null) {
-            queue.cancel();
-            queue = null;
+    private synchronized void cancelFeed() {
+        if (feed != null) {
+            feed.cancel();
+            feed = null;
         }
     }
 }

@@ -1,22 +1,37 @@
 package dev.muster.runtime.kit;
 
 import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigException;
+import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.consumer.SimulatedConsumers;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.simulation.SimulatedApplication;
 import dev.muster.sharding.simulation.SimulatedNode;
+import dev.muster.sharding.startup.StoreChecks;
+import java.util.ArrayList;
 import java.util.List;
 
-/** The application that a {@code Node.Builder} declares, as a simulation runs it. */
+/** The application that a {@code Node.Builder} declares, as one simulation runs it. Not thread safe. */
 public final class DeclaredApplication implements SimulatedApplication {
     private final NodeDeclarations declarations;
     private final Config config;
+    private final SimulatedConsumers consumers;
 
+    /**
+     * Reads the application's settings.
+     *
+     * @throws StartFailure if a setting is unknown or malformed
+     */
     public DeclaredApplication(NodeDeclarations declarations) {
         this.declarations = declarations;
-        this.config = ConfigFactory.parseMap(declarations.settings())
-                .withFallback(ConfigFactory.load().withOnlyPath("muster"));
+        this.consumers = new SimulatedConsumers(declarations.consumers());
+        try {
+            this.config = KitSettings.read(declarations.settings());
+            StoreChecks.validateConfig(config, declarations.entityTypes());
+        } catch (IllegalArgumentException | ConfigException e) {
+            throw new StartFailure(String.valueOf(e.getMessage()), e);
+        }
     }
 
     @Override
@@ -26,6 +41,23 @@ public final class DeclaredApplication implements SimulatedApplication {
 
     @Override
     public List<EntityType<?>> entityTypes(SimulatedNode node) {
-        return declarations.entityTypes();
+        List<EntityType<?>> types = new ArrayList<>(declarations.entityTypes());
+        types.addAll(consumers.entityTypes(node));
+        return types;
+    }
+
+    @Override
+    public void onNodeStarted(SimulatedNode node) {
+        consumers.onNodeStarted(node);
+    }
+
+    @Override
+    public List<String> describeUnfinishedWork() {
+        return consumers.describeUnfinishedWork();
+    }
+
+    @Override
+    public boolean isAlwaysWaiting(String typeName) {
+        return SimulatedConsumers.isShareType(typeName);
     }
 }

@@ -257,7 +257,7 @@ public final class NodeStartup {
         components.consumers().attach(node, components.sharding());
         startWebServer(node);
         joinCluster(deadline);
-        components.consumers().activateShares(node);
+        components.consumers().activateShares();
     }
 
     private void startWebServer(Node node) {

@@ -96,7 +96,8 @@ public record StartupPlan(
         }
     }
 
-    private static Config loadApplicationConfig() {
+    /** Loads {@code application.conf} with the system properties on top, without resolving it. */
+    public static Config loadApplicationConfig() {
         try {
             return splitContactPoints(ConfigFactory.defaultOverrides())
                     .withFallback(ConfigFactory.defaultApplication());

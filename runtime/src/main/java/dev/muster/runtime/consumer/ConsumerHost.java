@@ -1,0 +1,53 @@
+package dev.muster.runtime.consumer;
+
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventOffset;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.threads.Platform;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** What consumers need from the node that runs them, which is a real node or a simulated one. */
+interface ConsumerHost {
+    /** A live stream of events and gaps, in their stored form. */
+    interface EventFeed {
+        /**
+         * Returns the next 1 to {@link ShareReader#MAX_BATCH_SIZE} elements. The previous stage must have completed.
+         */
+        CompletionStage<List<EntityEvent<Object>>> nextBatch();
+
+        void cancel();
+    }
+
+    <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id);
+
+    Platform platform();
+
+    boolean isRunning();
+
+    /** Returns whether the node holds its lease. Without it, a share may already be running elsewhere. */
+    boolean hasLease();
+
+    /** Creates the executor for one consumer's user code, which may block. It stops with the node. */
+    Executor newExecutor(String consumerName);
+
+    LayoutElection newElection();
+
+    /**
+     * Returns the name under which the events of an entity class are stored.
+     *
+     * @throws IllegalArgumentException if the node does not host the class
+     */
+    String storedName(Class<?> entityClass);
+
+    Object decodeEvent(Class<?> entityClass, Object stored);
+
+    /**
+     * Starts to read the events of a share after its stored offset. If the share has no layout yet, the feed contains
+     * only the first event of the whole entity type.
+     */
+    EventFeed openFeed(String typeName, ShareId shareId, @Nullable ShareLayout layout, EventOffset stored);
+}

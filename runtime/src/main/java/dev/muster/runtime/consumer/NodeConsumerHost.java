@@ -1,0 +1,142 @@
+package dev.muster.runtime.consumer;
+
+import dev.muster.membership.NodeLease;
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventLog;
+import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.Slices;
+import dev.muster.runtime.Node;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Sharding;
+import dev.muster.sharding.threads.Platform;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.stream.Attributes;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
+import org.apache.pekko.stream.javadsl.Source;
+import org.jspecify.annotations.Nullable;
+
+/** Runs consumers on a real node, with threads of their own and the event log of the node's store. Thread safe. */
+final class NodeConsumerHost implements ConsumerHost {
+    private final Node node;
+    private final Sharding sharding;
+    private final NodeLease lease;
+    private final EventLog eventLog;
+
+    NodeConsumerHost(Node node, Sharding sharding) {
+        this.node = node;
+        this.sharding = sharding;
+        this.lease = NodeLease.of(node.system());
+        this.eventLog = EventLog.of(node.system());
+    }
+
+    @Override
+    public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
+        return node.entity(type, id);
+    }
+
+    @Override
+    public Platform platform() {
+        return Platform.Real.INSTANCE;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return !node.system().whenTerminated().isCompleted();
+    }
+
+    @Override
+    public boolean hasLease() {
+        return lease.isValid();
+    }
+
+    /**
+     * Creates an unbounded pool, which is safe because each share runs one task at a time. Idle threads exit after a
+     * minute.
+     */
+    @Override
+    public Executor newExecutor(String consumerName) {
+        ClassLoader classLoader = node.system().dynamicAccess().classLoader();
+        AtomicInteger threadCount = new AtomicInteger();
+        ExecutorService executor = Executors.newCachedThreadPool(task -> {
+            Thread thread = new Thread(task, "muster-consumer-" + consumerName + "-" + threadCount.incrementAndGet());
+            thread.setDaemon(true);
+            thread.setContextClassLoader(classLoader);
+            return thread;
+        });
+        node.system().classicSystem().registerOnTermination((Runnable) executor::shutdownNow);
+        return executor;
+    }
+
+    @Override
+    public LayoutElection newElection() {
+        return new LayoutElection(
+                () -> allMembersSupportStripes(node),
+                node.system().settings().config().getBoolean("muster.keep-rollback"));
+    }
+
+    static boolean allMembersSupportStripes(Node node) {
+        for (Member member : Cluster.get(node.system()).state().getMembers()) {
+            if (!member.hasRole(Consumers.STRIPES_ROLE)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    @Override
+    public String storedName(Class<?> entityClass) {
+        return sharding.storedName(entityClass);
+    }
+
+    @Override
+    public Object decodeEvent(Class<?> entityClass, Object stored) {
+        return sharding.storedEvent(entityClass, stored);
+    }
+
+    @Override
+    public EventFeed openFeed(String typeName, ShareId shareId, @Nullable ShareLayout layout, EventOffset stored) {
+        Source<EntityEvent<Object>, NotUsed> entries = layout == null
+                ? eventLog.events(typeName, Slices.ALL, EventOffset.START)
+                : layout.readEvents(eventLog, typeName, shareId.index(), stored);
+        return new StreamFeed(entries.filter(entry -> entry.isGap() || sharding.isStoredEvent(entry.event()))
+                .take(layout == null ? 1 : Long.MAX_VALUE)
+                .batch(ShareReader.MAX_BATCH_SIZE, NodeConsumerHost::newListOf, NodeConsumerHost::append)
+                .runWith(
+                        Sink.<List<EntityEvent<Object>>>queue().withAttributes(Attributes.inputBuffer(1, 1)),
+                        node.system()));
+    }
+
+    private static <T> List<T> newListOf(T first) {
+        return append(new ArrayList<>(), first);
+    }
+
+    private static <T> List<T> append(List<T> list, T element) {
+        list.add(element);
+        return list;
+    }
+
+    private record StreamFeed(SinkQueueWithCancel<List<EntityEvent<Object>>> queue) implements EventFeed {
+        @Override
+        public CompletionStage<List<EntityEvent<Object>>> nextBatch() {
+            return queue.pull()
+                    .thenApply(next -> next.orElseThrow(
+                            () -> new IllegalStateException("the event log stream ended unexpectedly")));
+        }
+
+        @Override
+        public void cancel() {
+            queue.cancel();
+        }
+    }
+}

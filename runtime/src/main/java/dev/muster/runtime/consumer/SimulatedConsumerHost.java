@@ -1,0 +1,145 @@
+package dev.muster.runtime.consumer;
+
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.Slices;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.simulation.SimulatedEventLog;
+import dev.muster.sharding.simulation.SimulatedEventLog.Element;
+import dev.muster.sharding.simulation.SimulatedEventLog.Selection;
+import dev.muster.sharding.simulation.SimulatedNode;
+import dev.muster.sharding.threads.Platform;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs consumers on one incarnation of a simulated node. Shares always use {@link ShareLayout#STRIPES} without a vote,
+ * because the election serves clusters with several versions of Muster, which are not simulated. Not thread safe.
+ */
+final class SimulatedConsumerHost implements ConsumerHost {
+    private final SimulatedNode node;
+    private final SimulatedNode testNodeOfRelease;
+    private final SimulatedEventLog eventLog;
+    private final Map<ShareId, SimulatedEventLog.Reader> readers = new HashMap<>();
+
+    SimulatedConsumerHost(SimulatedNode node) {
+        this.node = node;
+        this.testNodeOfRelease = node.cluster().testNode();
+        this.eventLog = new SimulatedEventLog(node);
+    }
+
+    /** Returns a consumer's name in traces and reports. */
+    static String labelOf(ShareId shareId) {
+        return "consumer ["
+                + shareId.consumerKey().substring(0, shareId.consumerKey().indexOf('|')) + "]";
+    }
+
+    static Selection stripeOf(String typeName, ShareId shareId) {
+        return new Selection(typeName, id -> shareIndexOf(id) == shareId.index());
+    }
+
+    static int shareIndexOf(String persistenceId) {
+        return Slices.of(persistenceId) % ShareId.SHARE_COUNT;
+    }
+
+    /** Returns the position in the log of a share's stored offset, or -1 if no simulation has written it. */
+    static long ordinalOf(EventOffset stored) {
+        if (ShareLayout.fromStoredOffset(stored) != ShareLayout.STRIPES) {
+            return stored.equals(EventOffset.START) ? 0 : -1;
+        }
+        String text = ShareLayout.STRIPES.toLogOffset(stored).text();
+        if (text.isEmpty()) {
+            return 0;
+        }
+        return text.chars().allMatch(Character::isDigit) ? Long.parseLong(text) : -1;
+    }
+
+    static EntityEvent<Object> toEvent(Element element) {
+        return new EntityEvent<>(
+                element.persistenceId(),
+                element.sequenceNr(),
+                element.storedAt(),
+                new EventOffset(Long.toString(element.ordinal())),
+                element.event());
+    }
+
+    SimulatedEventLog eventLog() {
+        return eventLog;
+    }
+
+    /** Returns whether a share runs on this node and has handled all of its events. */
+    boolean isWaitingForEvents(ShareId shareId) {
+        SimulatedEventLog.Reader reader = readers.get(shareId);
+        return reader != null && reader.isWaiting();
+    }
+
+    @Override
+    public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
+        return node.entity(type, id);
+    }
+
+    @Override
+    public Platform platform() {
+        return node.cluster().scheduler();
+    }
+
+    /** The test's node outlives its release, but must then stop working for that release's consumers. */
+    @Override
+    public boolean isRunning() {
+        return node.isRunning() && node.cluster().testNode().equals(testNodeOfRelease);
+    }
+
+    @Override
+    public boolean hasLease() {
+        return node.isRunning();
+    }
+
+    @Override
+    public Executor newExecutor(String consumerName) {
+        String description = "completed a stage of the consumer [" + consumerName + "]";
+        return task ->
+                node.cluster().runOnKitThread(description, () -> node.executor().execute(task));
+    }
+
+    @Override
+    public LayoutElection newElection() {
+        return LayoutElection.decided(ShareLayout.STRIPES);
+    }
+
+    @Override
+    public String storedName(Class<?> entityClass) {
+        return eventLog.storedName(entityClass);
+    }
+
+    @Override
+    public Object decodeEvent(Class<?> entityClass, Object stored) {
+        return eventLog.decodeEvent(entityClass, stored);
+    }
+
+    @Override
+    public EventFeed openFeed(String typeName, ShareId shareId, @Nullable ShareLayout layout, EventOffset stored) {
+        Selection selection = layout == null ? new Selection(typeName, id -> true) : stripeOf(typeName, shareId);
+        SimulatedEventLog.Reader reader =
+                eventLog.open(labelOf(shareId), shareId.entityId(), selection, ordinalOf(stored));
+        readers.put(shareId, reader);
+        return new EventFeed() {
+            @Override
+            public CompletionStage<List<EntityEvent<Object>>> nextBatch() {
+                return reader.readBatch(layout == null ? 1 : ShareReader.MAX_BATCH_SIZE)
+                        .thenApply(elements -> elements.stream()
+                                .map(SimulatedConsumerHost::toEvent)
+                                .toList());
+            }
+
+            @Override
+            public void cancel() {
+                reader.close();
+            }
+        };
+    }
+}
