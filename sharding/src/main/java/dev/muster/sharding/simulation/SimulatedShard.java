@@ -1,5 +1,6 @@
 package dev.muster.sharding.simulation;
 
+import dev.muster.sharding.Remember;
 import dev.muster.sharding.entity.Activation;
 import dev.muster.sharding.entity.EntityTypeContext;
 import dev.muster.sharding.entity.LocalEntities;
@@ -96,7 +97,8 @@ final class SimulatedShard {
 
     /** Makes sure that the clock stops for a sweep soon, as long as there is an entity that could become idle. */
     void keepSweeping() {
-        if (!isSweepScheduled && !activations().isEmpty()) {
+        boolean canBecomeIdle = typeContext.settings().remember() != Remember.ENTITIES;
+        if (canBecomeIdle && !isSweepScheduled && !activations().isEmpty()) {
             isSweepScheduled = true;
             long intervalNanos = TimeUnit.NANOSECONDS.convert(
                     typeContext.settings().passivation().after().dividedBy(SWEEPS_PER_IDLE_TIME));
