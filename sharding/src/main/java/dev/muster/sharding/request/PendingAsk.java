@@ -114,7 +114,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         }
     }
 
-    private void prepareToWait() {
+    void prepareToWait() {
         IllegalStateException deadlock = isDone()
                 ? null
                 : asks.threads().checkWaitForReply(target.protocol().name(), entityId);

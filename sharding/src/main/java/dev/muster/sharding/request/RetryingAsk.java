@@ -32,6 +32,7 @@ public final class RetryingAsk<R> {
     private final Function<Duration, CompletionStage<R>> sendAttempt;
     private final long deadlineNanos;
     private final CompletableFuture<R> result;
+    private volatile @Nullable CompletionStage<R> currentAttempt;
     /** Needs no synchronization, because attempts never overlap. */
     private int failureCount;
     /** The last failure after which the request may have been executed anyway. */
@@ -69,9 +70,10 @@ public final class RetryingAsk<R> {
         }
         Duration remaining =
                 Duration.ofNanos(Math.max(1, deadlineNanos - asks.platform().nanoTime()));
-        sendAttempt
-                .apply(remaining.compareTo(MAX_ATTEMPT_TIMEOUT) < 0 ? remaining : MAX_ATTEMPT_TIMEOUT)
-                .whenComplete(this::onAttemptCompleted);
+        CompletionStage<R> attempt =
+                sendAttempt.apply(remaining.compareTo(MAX_ATTEMPT_TIMEOUT) < 0 ? remaining : MAX_ATTEMPT_TIMEOUT);
+        currentAttempt = attempt;
+        attempt.whenComplete(this::onAttemptCompleted);
     }
 
     private void onAttemptCompleted(@Nullable R reply, @Nullable Throwable failure) {
@@ -114,21 +116,29 @@ public final class RetryingAsk<R> {
             return asks.platform();
         }
 
+        /** An attempt that a handler has made is held until the handler returns, unless the handler waits for it. */
+        private long prepareToWait(long timeoutNanos) {
+            if (currentAttempt instanceof PendingAsk<?> attempt && !attempt.isDone()) {
+                attempt.prepareToWait();
+            }
+            return platform().beforeBlocking(this, timeoutNanos);
+        }
+
         @Override
         public R join() {
-            platform().beforeBlocking(this, Long.MAX_VALUE);
+            prepareToWait(Long.MAX_VALUE);
             return super.join();
         }
 
         @Override
         public R get() throws InterruptedException, ExecutionException {
-            platform().beforeBlocking(this, Long.MAX_VALUE);
+            prepareToWait(Long.MAX_VALUE);
             return super.get();
         }
 
         @Override
         public R get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
-            return super.get(platform().beforeBlocking(this, unit.toNanos(timeout)), TimeUnit.NANOSECONDS);
+            return super.get(prepareToWait(unit.toNanos(timeout)), TimeUnit.NANOSECONDS);
         }
     }
 }
