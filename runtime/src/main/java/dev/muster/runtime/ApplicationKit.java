@@ -1,6 +1,7 @@
 package dev.muster.runtime;
 
 import dev.muster.runtime.kit.DeclaredApplication;
+import dev.muster.runtime.kit.GuardedRef;
 import dev.muster.runtime.kit.SeedExplorer;
 import dev.muster.runtime.kit.SeedRun;
 import dev.muster.runtime.kit.TraceFormat;
@@ -16,6 +17,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -82,13 +84,13 @@ public final class ApplicationKit implements AutoCloseable {
      * @throws IllegalArgumentException if a real node would reject one of the entity types
      */
     public static ApplicationKit of(Node.Builder node, long seed) {
-        return new ApplicationKit(new SeedRun(node.declarations(), seed, strike -> true));
+        return new ApplicationKit(SeedRun.standalone(node.declarations(), seed));
     }
 
     /**
      * Runs a scenario with the seeds from 1 to {@code seeds}, each on a new application with an empty store.
      *
-     * <p>The scenario runs more than once for some seeds: the first two are repeated to check that they are
+     * <p>The scenario runs more than once for some seeds: a few are repeated to check that they are
      * deterministic, and a failing one is run up to 300 times to find the faults that it needs.
      *
      * @param node returns the application's builder; it is called for each run
@@ -144,7 +146,7 @@ public final class ApplicationKit implements AutoCloseable {
      * @throws IllegalArgumentException if the application has no such entity type, or the id is not valid
      */
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
-        return run.requireOpenCluster().testNode().entity(type, id);
+        return new GuardedRef<>(run, run.requireOpenCluster().testNode().entity(type, id));
     }
 
     /**
@@ -291,7 +293,11 @@ public final class ApplicationKit implements AutoCloseable {
         return run;
     }
 
-    /** Stops the application without running any more of its code. The trace and the stored data remain readable. */
+    /**
+     * Stops the application without running any more of its code. The trace and the stored data remain readable.
+     *
+     * @throws AssertionError if another thread has interfered since the application last ran
+     */
     @Override
     public void close() {
         run.close();

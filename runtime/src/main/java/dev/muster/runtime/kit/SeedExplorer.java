@@ -27,6 +27,9 @@ public final class SeedExplorer {
     /** How many of the first seeds run twice, to check that they repeat. */
     private static final int REPEATED_SEEDS = 2;
 
+    /** Later seeds are repeated at this interval, because they reach code that the first ones do not. */
+    private static final int REPEAT_INTERVAL = 50;
+
     private static final String NOT_REPEATABLE =
             "Running the seed again gave a different result, so the application or the"
                     + " test depends on something that the kit does not control: the wall clock (use now() in an entity), random"
@@ -46,6 +49,7 @@ public final class SeedExplorer {
     private record Result(
             Trace trace,
             List<FaultInjector.Strike> strikes,
+            String unfinishedWork,
             @Nullable Throwable failure) {
         boolean repeats(Result other) {
             return trace.fingerprint() == other.trace.fingerprint()
@@ -79,15 +83,15 @@ public final class SeedExplorer {
     public Map<InjectedFault, Long> explore(long firstSeed, int count) {
         Map<InjectedFault, Long> counts = new EnumMap<>(InjectedFault.class);
         Arrays.stream(InjectedFault.values()).forEach(kind -> counts.put(kind, 0L));
+        Result first = null;
         for (int index = 0; index < count; index++) {
             long seed = firstSeed + index;
             Result result = run(seed, strike -> true);
-            if (result.failure() != null || index < REPEATED_SEEDS) {
-                Result again = run(seed, strike -> true);
-                if (!again.repeats(result)) {
-                    throw report(
-                            seed, result, NOT_REPEATABLE + TraceFormat.firstDifference(result.trace(), again.trace()));
-                }
+            if (result.failure() != null || index < REPEATED_SEEDS || index % REPEAT_INTERVAL == 0) {
+                requireRepeatable(seed, result);
+            }
+            if (first == null) {
+                first = result;
             }
             if (result.failure() != null) {
                 Result shortest = shrink(seed, result);
@@ -99,19 +103,43 @@ public final class SeedExplorer {
             }
             result.strikes().forEach(strike -> counts.merge(strike.kind(), 1L, Long::sum));
         }
+        if (first != null && count > REPEATED_SEEDS) {
+            requireRepeatable(firstSeed, first); // By now, even a clock that is read in whole seconds may differ.
+        }
         return Collections.unmodifiableMap(counts);
     }
 
     private Result run(long seed, Predicate<FaultInjector.Strike> isAllowed) {
         Trial trial = newTrial.get();
-        try (SeedRun run = new SeedRun(trial.declarations(), seed, isAllowed)) {
-            Throwable failure = null;
+        SeedRun run = new SeedRun(trial.declarations(), seed, isAllowed);
+        Throwable failure = null;
+        String unfinishedWork = "";
+        try (run) {
             try {
                 trial.test().run(run);
-            } catch (Exception | AssertionError thrown) {
-                failure = thrown;
+            } catch (Throwable thrown) {
+                unfinishedWork = run.describeUnfinishedWork();
+                throw thrown;
             }
-            return new Result(run.cluster().trace(), run.cluster().faults().injected(), failure);
+        } catch (OutOfMemoryError fatal) {
+            throw fatal;
+        } catch (Throwable thrown) { // A scenario may throw anything, and its seed must be reported.
+            failure = thrown;
+        }
+        Result result = new Result(run.cluster().trace(), run.cluster().faults().injected(), unfinishedWork, failure);
+        if (run.wasBlocked()) {
+            throw report(seed, result, "The run was not repeated or shortened, because it blocks.");
+        }
+        return result;
+    }
+
+    private void requireRepeatable(long seed, Result result) {
+        Result again = run(seed, strike -> true);
+        if (!again.repeats(result)) {
+            throw report(
+                    seed,
+                    result.failure() == null && again.failure() != null ? again : result,
+                    NOT_REPEATABLE + TraceFormat.firstDifference(result.trace(), again.trace()));
         }
     }
 
@@ -136,14 +164,13 @@ public final class SeedExplorer {
 
     private static AssertionError report(long seed, Result result, String explanation) {
         Throwable failure = result.failure();
-        String reason = failure == null
-                ? "it is not repeatable"
-                : failure instanceof AssertionError
-                        ? String.valueOf(failure.getMessage()).strip()
-                        : failure.toString();
+        String reason = failure == null ? "it is not repeatable" : SeedRun.reasonOf(failure);
+        String work = reason.contains(result.unfinishedWork())
+                ? ""
+                : "Still under way at that time:\n" + result.unfinishedWork() + "\n\n";
         return new AssertionError(
-                "Seed " + seed + " failed: " + reason + "\n\n" + explanation + "\n\n"
-                        + TraceFormat.toText(result.trace()) + "\n" + TraceFormat.toMermaid(result.trace()),
+                "Seed " + seed + " failed: " + reason + "\n\n" + work + explanation + "\n\n"
+                        + TraceFormat.toReport(result.trace()),
                 failure);
     }
 }

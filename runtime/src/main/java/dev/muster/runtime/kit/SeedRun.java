@@ -8,10 +8,12 @@ import dev.muster.sharding.simulation.UnfinishedWork;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** One run of an application with one seed: its simulated cluster and the test's invariants. Not thread safe. */
 public final class SeedRun implements AutoCloseable {
@@ -22,7 +24,9 @@ public final class SeedRun implements AutoCloseable {
     private final SimulatedCluster cluster;
     private final RandomGenerator random;
     private final Map<String, Runnable> invariants = new LinkedHashMap<>();
+    private final BlockedThreadWatchdog watchdog;
     private boolean isCheckingInvariants;
+    private boolean addsTraceToFailures;
 
     /** Starts a run that skips the faults for which {@code isAllowed} is false. */
     public SeedRun(NodeDeclarations declarations, long seed, Predicate<FaultInjector.Strike> isAllowed) {
@@ -30,7 +34,16 @@ public final class SeedRun implements AutoCloseable {
         this.random = new SplittableRandom(seed).split();
         this.cluster = new SimulatedCluster(
                 new DeclaredApplication(declarations), seed, new FaultInjector(seed, isAllowed), OPTIONS);
-        cluster.setAfterStep(this::checkInvariants);
+        declarations.entityTypes().forEach(type -> WallClockCalls.report(type, cluster.trace()));
+        this.watchdog = new BlockedThreadWatchdog(cluster.scheduler());
+        cluster.setAfterStep(this::afterStep);
+    }
+
+    /** Starts a run outside an exploration, whose failures therefore have to include the seed and the trace. */
+    public static SeedRun standalone(NodeDeclarations declarations, long seed) {
+        SeedRun run = new SeedRun(declarations, seed, strike -> true);
+        run.addsTraceToFailures = true;
+        return run;
     }
 
     public long seed() {
@@ -62,20 +75,23 @@ public final class SeedRun implements AutoCloseable {
     }
 
     public void addInvariant(String name, Runnable check) {
+        requireOpenCluster();
+        Objects.requireNonNull(name, "the name of an invariant must not be null");
+        Objects.requireNonNull(check, "the check of an invariant must not be null");
         if (invariants.putIfAbsent(name, check) != null) {
             throw new IllegalArgumentException("there are two invariants with the name [" + name + "]");
         }
     }
 
-    private void checkInvariants() {
+    private void afterStep() {
+        watchdog.throwIfBlocked();
         isCheckingInvariants = true;
         try {
             invariants.forEach((name, check) -> {
                 try {
                     check.run();
                 } catch (AssertionError | RuntimeException violation) {
-                    throw new AssertionError(
-                            "The invariant [" + name + "] is violated: " + violation.getMessage(), violation);
+                    throw failure("The invariant [" + name + "] is violated: " + reasonOf(violation), violation);
                 }
             });
         } finally {
@@ -83,22 +99,70 @@ public final class SeedRun implements AutoCloseable {
         }
     }
 
+    static String reasonOf(Throwable failure) {
+        return failure instanceof AssertionError && failure.getMessage() != null
+                ? failure.getMessage().strip()
+                : failure.toString();
+    }
+
+    private AssertionError failure(String reason, @Nullable Throwable cause) {
+        return new AssertionError(
+                addsTraceToFailures
+                        ? "Seed " + seed + " failed: " + reason + "\n\n" + TraceFormat.toReport(cluster.trace())
+                        : reason,
+                cause);
+    }
+
     /** Stops the faults and runs until all work has finished, or fails with a list of the work that has not. */
     public void settle() {
         requireOpenCluster().faults().disableAll();
         List<String> left = UnfinishedWork.settle(cluster);
         if (!left.isEmpty()) {
-            throw new AssertionError("The application did not settle:\n"
-                    + left.stream()
-                            .limit(MAX_LISTED_WORK)
-                            .map(work -> "  " + LogSanitizer.sanitize(work))
-                            .collect(Collectors.joining("\n"))
-                    + (left.size() > MAX_LISTED_WORK ? "\n  and " + (left.size() - MAX_LISTED_WORK) + " more" : ""));
+            throw failure("The application did not settle:\n" + list(left), null);
         }
     }
 
+    /** Lists the work that is under way, which may explain a failure. The result is empty if there is none. */
+    String describeUnfinishedWork() {
+        try {
+            return cluster.isClosed() ? "" : list(UnfinishedWork.describe(cluster));
+        } catch (RuntimeException unreadable) { // The failure that is being reported matters more.
+            return "  (cannot be shown: " + unreadable.getClass().getSimpleName() + ")";
+        }
+    }
+
+    private static String list(List<String> work) {
+        return work.stream()
+                        .limit(MAX_LISTED_WORK)
+                        .map(item -> "  " + LogSanitizer.sanitize(item))
+                        .collect(Collectors.joining("\n"))
+                + (work.size() > MAX_LISTED_WORK ? "\n  and " + (work.size() - MAX_LISTED_WORK) + " more" : "");
+    }
+
+    /** Returns whether application code has blocked the thread, in which case another run would be just as slow. */
+    boolean wasBlocked() {
+        return watchdog.hasFired();
+    }
+
+    /**
+     * Stops the application.
+     *
+     * @throws AssertionError if another thread has interfered since the last step
+     */
     @Override
     public void close() {
-        cluster.close();
+        if (cluster.isClosed()) {
+            return;
+        }
+        if (requireOpenCluster().scheduler().isRunning()) {
+            throw new IllegalStateException("an ApplicationKit must be closed by the test, not by application code");
+        }
+        watchdog.close();
+        cluster.setAfterStep(() -> {});
+        try {
+            cluster.scheduler().runAfterStepAction();
+        } finally {
+            cluster.close();
+        }
     }
 }

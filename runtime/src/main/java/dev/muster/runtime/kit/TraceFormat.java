@@ -26,6 +26,11 @@ public final class TraceFormat {
 
     private TraceFormat() {}
 
+    /** Returns the trace as text, followed by its diagram. */
+    static String toReport(Trace trace) {
+        return toText(trace) + "\n" + toMermaid(trace);
+    }
+
     /** Returns one line for each entry that is shown. */
     public static String toText(Trace trace) {
         StringBuilder text = new StringBuilder();
@@ -122,7 +127,7 @@ public final class TraceFormat {
     private static String textOf(Trace.Entry entry) {
         try {
             return sanitize(entry.text().get());
-        } catch (RuntimeException | StackOverflowError thrown) { // Decoding and toString() run the application's code.
+        } catch (RuntimeException | Error thrown) { // Decoding and toString() run the application's code.
             return "(cannot be shown: " + thrown.getClass().getSimpleName() + ")";
         }
     }

@@ -16,12 +16,19 @@ final class Latencies {
     private static final Duration MIN_INJECTED_DELAY = Duration.ofMillis(20);
     private static final Duration MAX_INJECTED_DELAY = Duration.ofSeconds(8);
 
+    /** The longest chain of messages and store operations in which each is sent on arrival of the previous one. */
+    private static final int MAX_CHAIN_LENGTH = 200_000;
+
     private final VirtualScheduler scheduler;
     private final FaultInjector faults;
     private final Trace trace;
     private final boolean isInstant;
     private final Map<String, Long> lastArrivalNanos = new HashMap<>();
     private int inFlightCount;
+    private Arrival latestArrival = new Arrival(-1, -1, 0);
+
+    /** When something arrived, in which run of the loop, and how long the chain was that led to it. */
+    private record Arrival(long timeNanos, long run, int chainLength) {}
 
     Latencies(VirtualScheduler scheduler, FaultInjector faults, Trace trace, boolean isInstant) {
         this.scheduler = scheduler;
@@ -44,9 +51,18 @@ final class Latencies {
     }
 
     void transmitUnordered(long delayNanos, Runnable arrival) {
+        boolean continuesChain = !isInstant
+                && latestArrival.timeNanos() == scheduler.nanoTime()
+                && latestArrival.run() == scheduler.outerRunCount();
+        int chainLength = continuesChain ? latestArrival.chainLength() + 1 : 1;
         inFlightCount++;
         scheduler.runAfter(delayNanos, () -> {
             inFlightCount--;
+            if (chainLength > MAX_CHAIN_LENGTH) {
+                throw new AssertionError("More than " + MAX_CHAIN_LENGTH + " messages and writes followed each other"
+                        + " without a pause; the application seems to be in an endless loop");
+            }
+            latestArrival = new Arrival(scheduler.nanoTime(), scheduler.outerRunCount(), chainLength);
             arrival.run();
         });
     }

@@ -33,6 +33,11 @@ public final class UnfinishedWork {
     /** How often the work may change before the application counts as endlessly creating more. */
     static final int MAX_CHANGES = 10_000;
 
+    /** A pause or deadline that ends later than this after the start counts as never ending. */
+    private static final long HORIZON_MILLIS =
+            VirtualScheduler.START.plus(Duration.ofDays(200 * 365)).toEpochMilli();
+
+    private static final Duration MAX_POLL_INTERVAL = Duration.ofDays(365);
     private static final Duration FIRST_POLL_INTERVAL = Duration.ofMillis(50);
 
     private final SimulatedCluster cluster;
@@ -49,6 +54,11 @@ public final class UnfinishedWork {
         cluster.runningNodes().forEach(this::inspectMemory);
         cluster.testNode().gateways().forEach(gateway -> inspectStore(gateway.typeContext()));
         descriptions.addAll(cluster.application().describeUnfinishedWork());
+    }
+
+    /** Describes the work that is under way now. */
+    public static List<String> describe(SimulatedCluster cluster) {
+        return List.copyOf(new UnfinishedWork(cluster).descriptions);
     }
 
     /** Advances virtual time until all work has finished or stopped changing, and describes the work that is left. */
@@ -74,7 +84,8 @@ public final class UnfinishedWork {
         for (Duration interval = FIRST_POLL_INTERVAL;
                 scheduler.now().isBefore(end);
                 interval = interval.multipliedBy(3).dividedBy(2)) {
-            scheduler.advance(Collections.min(List.of(interval, Duration.between(scheduler.now(), end))));
+            scheduler.advance(
+                    Collections.min(List.of(interval, MAX_POLL_INTERVAL, Duration.between(scheduler.now(), end))));
             UnfinishedWork current = new UnfinishedWork(cluster);
             if (!current.descriptions.containsAll(descriptions)) {
                 return current;
@@ -129,6 +140,16 @@ public final class UnfinishedWork {
         }
     }
 
+    /** Each of a step's limited attempts changes the text, and so counts as progress. Unlimited retries do not. */
+    private static String describeFailures(SagaProgress progress) {
+        if (progress.failures() == 0) {
+            return "";
+        }
+        return progress.isStuck() || progress.phase() == SagaPhase.UNDOING
+                ? ", which keeps failing"
+                : ", where attempt " + progress.failures() + " has failed";
+    }
+
     private void inspectWorkflow(String label, SagaProgress progress, Collection<Reminder> reminders) {
         if (progress.isFinished() || progress.phase() == SagaPhase.NEW) {
             return;
@@ -138,9 +159,12 @@ public final class UnfinishedWork {
             case TIME -> "pauses";
             case NONE, ANSWER, CALL, RETRY -> progress.phase() == SagaPhase.UNDOING ? "is compensating" : "is running";
         };
-        descriptions.add(label + " " + activity + " at the step [" + progress.step() + "]"
-                + (progress.failures() > 0 ? ", which keeps failing" : ""));
+        descriptions.add(
+                label + " " + activity + " at the step [" + progress.step() + "]" + describeFailures(progress));
         for (Reminder reminder : reminders) {
+            if (reminder.dueMillis() > HORIZON_MILLIS) {
+                continue;
+            }
             // While a workflow waits for a signal, its wake-up only repeats, but its deadline ends the wait.
             if (progress.awaited() != AwaitedInput.VALUE
                     || reminder.name().equals(WorkflowReminders.DEADLINE_REMINDER)) {

@@ -15,6 +15,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.AbstractScheduler;
@@ -45,6 +46,12 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     /** The most tasks that may run without the clock advancing by a second. More indicate an endless loop. */
     static final int MAX_TASKS_PER_SECOND = 5_000_000;
 
+    /** The longest chain of tasks within one step in which each submits the next. A longer one is an endless loop. */
+    static final int MAX_ROUNDS_PER_STEP = 5_000;
+
+    /** The most waits that may be nested. Each one takes a few dozen frames of the thread's stack. */
+    static final int MAX_DEPTH = 100;
+
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Longer delays are cut to this, so that adding one to the clock cannot overflow. */
@@ -62,6 +69,13 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     private Runnable afterStep = () -> {};
     private volatile Thread thread = Thread.currentThread();
     private int depth;
+    private boolean isAfterStep;
+    /** Counts the resets, so that a future cannot run the loop of a later simulation. */
+    private final AtomicLong generation = new AtomicLong();
+    /** Counts the runs of the loop that are not recursive. */
+    private long outerRunCount;
+    /** Increases with every task and every run, and is negated while the loop is not running. */
+    private final AtomicLong progress = new AtomicLong();
     /** Stands for the thread that runs the current task. A recursive run of the loop gets a token of its own. */
     private Object threadToken = new Object();
     /** An error of a recursive run. The user code in between may have caught it, so the outer run throws it again. */
@@ -106,6 +120,7 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     /** Discards all timers and hooks, and rewinds the clock for a new simulation. */
     void reset(long seed) {
         thread = Thread.currentThread();
+        generation.incrementAndGet();
         timers.clear();
         wallClockOrigin = START;
         nowNanos = 0;
@@ -159,6 +174,17 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
 
     /** Runs until {@code isDone} holds after a step, or until the time is up. Returns whether it holds. */
     public boolean runUntil(BooleanSupplier isDone, long timeoutNanos) {
+        if (isAfterStep) {
+            throw new IllegalStateException("an invariant must not wait for the application");
+        }
+        if (depth == MAX_DEPTH) {
+            throw fail("More than " + MAX_DEPTH + " handlers or blocking calls wait for a reply at the same time, which"
+                    + " the kit cannot simulate on one thread. Use pipe(...) instead of await(...)");
+        }
+        if (depth == 0) {
+            outerRunCount++;
+            progress.set(1 - progress.get());
+        }
         long deadlineNanos = deadlineAfter(timeoutNanos);
         Object outerToken = threadToken;
         threadToken = new Object();
@@ -177,25 +203,61 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
             nestedError = depth > 1 ? error : null;
             throw error;
         } finally {
-            depth--;
+            if (--depth == 0) {
+                progress.set(-progress.get());
+            }
             threadToken = outerToken;
         }
     }
 
     private void finishStep() {
-        for (Runnable task = ready.poll(); task != null; task = ready.poll()) {
-            countTask();
-            task.run();
-            if (nestedError != null) {
-                throw nestedError;
+        for (int round = 0; !ready.isEmpty(); round++) {
+            if (round == MAX_ROUNDS_PER_STEP) {
+                throw new AssertionError(
+                        "A step does not end; the application seems to be in an endless loop of pipes");
+            }
+            // A recursive run may empty the queue in the middle of a round.
+            for (int left = ready.size(); left > 0 && !ready.isEmpty(); left--) {
+                countTask();
+                ready.remove().run();
+                if (nestedError != null) {
+                    throw nestedError;
+                }
             }
         }
-        if (depth == 1) {
+        runAfterStepAction();
+    }
+
+    /** Runs the action that follows each step, without running a step. */
+    public void runAfterStepAction() {
+        isAfterStep = true;
+        try {
             afterStep.run();
+        } finally {
+            isAfterStep = false;
         }
     }
 
+    /** Returns an error that ends the outermost run, even if the application code in between catches it. */
+    private AssertionError fail(String message) {
+        AssertionError error = new AssertionError(message);
+        if (depth > 0) {
+            nestedError = error;
+        }
+        return error;
+    }
+
+    /** Returns a positive number that changes with every task, or zero while the loop is not running. Thread safe. */
+    public long progress() {
+        return Math.max(0, progress.get());
+    }
+
+    long outerRunCount() {
+        return outerRunCount;
+    }
+
     private void countTask() {
+        progress.incrementAndGet();
         if (nowNanos / SECOND_NANOS != busySecond) {
             busySecond = nowNanos / SECOND_NANOS;
             tasksInBusySecond = 0;
@@ -284,7 +346,7 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
 
     @Override
     public <T> CompletableFuture<T> newFuture() {
-        return new SimulatedFuture<>();
+        return new SimulatedFuture<>(generation.get());
     }
 
     @Override
@@ -296,7 +358,7 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
         if (!future.isDone()
                 && !runUntil(future::isDone, hasTimeout ? timeoutNanos : MAX_WAIT.toNanos())
                 && !hasTimeout) {
-            throw new AssertionError("A future did not complete within a day of virtual time. The kit does not wait for"
+            throw fail("A future did not complete within a day of virtual time. The kit does not wait for"
                     + " other threads, so it must depend only on entities and on stages that the test completes");
         }
         return 0;
@@ -309,26 +371,39 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
 
     /** A future that runs the loop instead of blocking the only thread that could complete it. */
     private final class SimulatedFuture<T> extends CompletableFuture<T> {
+        private final long ownGeneration;
+
+        SimulatedFuture(long ownGeneration) {
+            this.ownGeneration = ownGeneration;
+        }
+
+        private long runLoop(long timeoutNanos) {
+            if (ownGeneration != generation.get() && !isDone()) {
+                throw new IllegalStateException("this reply will never arrive, because its kit is closed");
+            }
+            return beforeBlocking(this, timeoutNanos);
+        }
+
         @Override
         public <U> CompletableFuture<U> newIncompleteFuture() {
-            return newFuture();
+            return new SimulatedFuture<>(ownGeneration);
         }
 
         @Override
         public T join() {
-            beforeBlocking(this, Long.MAX_VALUE);
+            runLoop(Long.MAX_VALUE);
             return super.join();
         }
 
         @Override
         public T get() throws InterruptedException, ExecutionException {
-            beforeBlocking(this, Long.MAX_VALUE);
+            runLoop(Long.MAX_VALUE);
             return super.get();
         }
 
         @Override
         public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
-            return super.get(beforeBlocking(this, unit.toNanos(timeout)), TimeUnit.NANOSECONDS);
+            return super.get(runLoop(unit.toNanos(timeout)), TimeUnit.NANOSECONDS);
         }
     }
 }

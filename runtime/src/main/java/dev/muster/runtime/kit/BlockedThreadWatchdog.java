@@ -1,0 +1,83 @@
+package dev.muster.runtime.kit;
+
+import dev.muster.sharding.simulation.VirtualScheduler;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports application code that blocks the kit's thread in real time, which would otherwise hang the test without an
+ * explanation. It only observes a healthy run, so it does not affect determinism.
+ *
+ * <p>The report is also logged, because some waits, such as {@code CompletableFuture.join}, ignore interrupts. A thread
+ * that is stopped at a breakpoint is runnable, so debugging does not trigger it.
+ */
+final class BlockedThreadWatchdog implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(BlockedThreadWatchdog.class);
+    private static final int MAX_BLOCKED_SECONDS = 10;
+    private static final ScheduledThreadPoolExecutor SAMPLER = createSampler();
+
+    private final Thread kitThread = Thread.currentThread();
+    private final VirtualScheduler scheduler;
+    private final Future<?> sampling;
+    private long lastProgress;
+    private int blockedSeconds;
+    private volatile @Nullable AssertionError report;
+
+    /** Starts watching the calling thread. */
+    BlockedThreadWatchdog(VirtualScheduler scheduler) {
+        this.scheduler = scheduler;
+        this.sampling = SAMPLER.scheduleWithFixedDelay(this::sample, 1, 1, TimeUnit.SECONDS);
+    }
+
+    private static ScheduledThreadPoolExecutor createSampler() {
+        ScheduledThreadPoolExecutor sampler = new ScheduledThreadPoolExecutor(1, task -> {
+            Thread thread = new Thread(task, "muster-kit-watchdog");
+            thread.setDaemon(true);
+            return thread;
+        });
+        sampler.setRemoveOnCancelPolicy(true);
+        sampler.setKeepAliveTime(5, TimeUnit.SECONDS);
+        sampler.allowCoreThreadTimeOut(true);
+        return sampler;
+    }
+
+    private synchronized void sample() {
+        long progress = scheduler.progress();
+        boolean isBlocked = progress != 0 && progress == lastProgress && kitThread.getState() != Thread.State.RUNNABLE;
+        lastProgress = progress;
+        blockedSeconds = isBlocked ? blockedSeconds + 1 : 0;
+        if (blockedSeconds == MAX_BLOCKED_SECONDS) {
+            AssertionError error = new AssertionError("Application code has blocked the kit's thread for "
+                    + MAX_BLOCKED_SECONDS + " s of real time. Nothing else runs while it waits, so use a test double"
+                    + " that returns at once. The stack trace shows where it waits");
+            error.setStackTrace(kitThread.getStackTrace());
+            LOG.error("Interrupting the thread [{}] of an ApplicationKit", kitThread.getName(), error);
+            report = error;
+            kitThread.interrupt();
+        }
+    }
+
+    boolean hasFired() {
+        return report != null;
+    }
+
+    /** Throws the report, if there is one, and clears the interrupt so that it cannot hit a later test. */
+    void throwIfBlocked() {
+        AssertionError error = report;
+        if (error != null) {
+            synchronized (this) { // Waits until sample() has sent the interrupt.
+                Thread.interrupted();
+            }
+            throw error;
+        }
+    }
+
+    @Override
+    public void close() {
+        sampling.cancel(false);
+    }
+}

@@ -1,0 +1,108 @@
+package dev.muster.runtime.kit;
+
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.simulation.Trace;
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds calls to the wall clock in the class file of an entity. Repeating a seed cannot reveal a coarse reading such as
+ * {@code LocalDate.now()}, because both runs get the same value. A call may be harmless or never run, so this warns and
+ * does not fail the test.
+ *
+ * <p>It reads only the constant pool (The Java Virtual Machine Specification, section 4.4), which lists every method
+ * that the class and its lambdas call.
+ */
+final class WallClockCalls {
+    private static final Logger LOG = LoggerFactory.getLogger(WallClockCalls.class);
+    private static final Pattern WALL_CLOCK = Pattern.compile("java/time/\\w+\\.now\\((Ljava/time/ZoneId;)?\\).*"
+            + "|java/time/Clock\\.system.*|java/lang/System\\.currentTimeMillis.*|java/util/Date\\.<init>\\(\\)V");
+
+    /** Caches the result, so that each class is read and logged once. */
+    private static final ClassValue<String> CALLS = new ClassValue<>() {
+        @Override
+        protected String computeValue(Class<?> type) {
+            String calls = String.join(", ", findCalls(type));
+            if (!calls.isEmpty()) {
+                LOG.warn(
+                        "[{}] calls {}, which ignores virtual time. Use the entity's now() instead",
+                        type.getName(),
+                        calls);
+            }
+            return calls;
+        }
+    };
+
+    private WallClockCalls() {}
+
+    /** Logs a warning and adds a note to the trace if the entity class reads the wall clock. */
+    static void report(EntityType<?> type, Trace trace) {
+        String calls = CALLS.get(type.type());
+        if (!calls.isEmpty()) {
+            trace.addNote(type.name(), () -> "has code that reads the wall clock with " + calls);
+        }
+    }
+
+    private static SortedSet<String> findCalls(Class<?> entityClass) {
+        SortedSet<String> calls = new TreeSet<>();
+        for (Class<?> type = entityClass;
+                type != null && !type.getPackageName().equals(Entity.class.getPackageName());
+                type = type.getSuperclass()) {
+            try (InputStream file =
+                    type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
+                if (file != null) {
+                    readCalledMethods(new DataInputStream(new BufferedInputStream(file))).stream()
+                            .filter(WALL_CLOCK.asMatchPredicate())
+                            .map(method -> method.substring(0, method.indexOf('(')))
+                            .forEach(method -> calls.add(method.substring(method.lastIndexOf('/') + 1) + "()"));
+                }
+            } catch (IOException unreadable) {
+                LOG.debug("Failed to check [{}] for calls to the wall clock", type.getName(), unreadable);
+            }
+        }
+        return calls;
+    }
+
+    /** Returns the methods in the form {@code java/time/Instant.now()Ljava/time/Instant;}. */
+    private static List<String> readCalledMethods(DataInputStream in) throws IOException {
+        in.skipNBytes(8); // The magic number and the version
+        int count = in.readUnsignedShort();
+        String[] texts = new String[count];
+        int[] first = new int[count];
+        int[] second = new int[count];
+        List<Integer> methods = new ArrayList<>();
+        int index = 1;
+        while (index < count) {
+            int tag = in.readUnsignedByte();
+            switch (tag) {
+                case 1 -> texts[index] = in.readUTF();
+                case 7, 8, 16, 19, 20 -> first[index] = in.readUnsignedShort();
+                case 3, 4, 9, 10, 11, 12, 17, 18 -> {
+                    first[index] = in.readUnsignedShort();
+                    second[index] = in.readUnsignedShort();
+                }
+                case 5, 6 -> in.skipNBytes(8);
+                case 15 -> in.skipNBytes(3);
+                default -> throw new IOException("unknown constant pool tag " + tag);
+            }
+            if (tag == 10 || tag == 11) { // Methodref and InterfaceMethodref
+                methods.add(index);
+            }
+            index += tag == 5 || tag == 6 ? 2 : 1; // A long or a double takes two entries.
+        }
+        return methods.stream()
+                .map(method -> texts[first[first[method]]] + "." + texts[first[second[method]]]
+                        + texts[second[second[method]]])
+                .toList();
+    }
+}
