@@ -1,0 +1,141 @@
+package dev.muster.samples.tickets;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.runtime.ApplicationKit;
+import dev.muster.runtime.Node;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.WorkflowStatus.Phase;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the whole shop, with its saga and its consumer, in virtual time. */
+class TicketShopSimulationTest {
+    private static final Duration LONG = Duration.ofMinutes(1);
+
+    /** The part of the API that a node and the kit have in common. */
+    private interface Entities {
+        <E extends Entity<E>> EntityRef<E> get(Class<E> type, String id);
+    }
+
+    private record ShopState(List<Customer.Account> accounts, Map<String, String> takenSeats) {}
+
+    private static Order.Plan plan(String customer, String... seats) {
+        return new Order.Plan(customer, "jazz", new TreeSet<>(List.of(seats)), 2500L * seats.length);
+    }
+
+    @Test
+    @SuppressWarnings("FutureReturnValueIgnored") // settle() waits for the replies.
+    void a_contested_seat_is_sold_at_most_once_and_only_its_buyer_pays() {
+        List<String> customers = List.of("ann", "bob");
+        List<String> buyers = new ArrayList<>();
+
+        ApplicationKit.explore(40, TicketShop::nodeBuilder, app -> {
+            customers.forEach(id -> app.entity(Customer.class, id).await(new Customer.Deposit(10_000)));
+            app.invariant(
+                    "at most one sale",
+                    () -> assertThat(app.events(Concert.class, "jazz"))
+                            .filteredOn(Concert.Sold.class::isInstance)
+                            .hasSizeLessThan(2));
+            app.injectFaults();
+            for (String customer : customers) {
+                EntityRef<Order> order = app.entity(Order.class, customer);
+                order.once("start")
+                        .ask(Order.start(plan(customer, "A1")))
+                        .thenCompose(started -> order.once("check out").ask(new Order.CheckOut()));
+            }
+            app.advance(Duration.ofMinutes(2));
+            app.settle();
+
+            String buyer =
+                    app.entity(Concert.class, "jazz").await(new Concert.Taken()).getOrDefault("A1", "nobody");
+            for (String customer : customers) {
+                assertThat(app.state(Customer.class, customer))
+                        .isEqualTo(
+                                customer.equals(buyer)
+                                        ? new Customer.Account(7500, List.of("jazz A1"))
+                                        : new Customer.Account(10_000, List.of()));
+            }
+            buyers.add(buyer);
+        });
+
+        assertThat(buyers).containsAll(customers);
+    }
+
+    @Test
+    void held_seats_are_released_after_ten_minutes_even_across_a_restart() {
+        try (ApplicationKit app = ApplicationKit.of(TicketShop.nodeBuilder(), 1)) {
+            app.entity(Order.class, "1").await(Order.start(plan("ann", "A1")));
+            app.advance(Duration.ofMinutes(9));
+            assertThat(app.state(Concert.class, "jazz")).isEqualTo(Map.of("A1", "1"));
+
+            app.restart();
+            app.advance(Duration.ofMinutes(2));
+
+            assertThat(app.state(Concert.class, "jazz")).isEqualTo(Map.of());
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void the_kit_and_real_nodes_give_the_same_result(@TempDir Path data) {
+        List<Phase> phases;
+        ShopState simulated;
+        try (ApplicationKit app = ApplicationKit.of(TicketShop.nodeBuilder(), 1)) {
+            phases = placeOrders(app::entity);
+            app.settle();
+            simulated = readState(app::entity);
+        }
+        assertThat(phases).containsExactly(Phase.DONE, Phase.UNDONE, Phase.UNDONE);
+        assertThat(simulated.accounts())
+                .containsExactly(
+                        new Customer.Account(5000, List.of("jazz A1", "jazz A2")),
+                        new Customer.Account(100, List.of()));
+
+        try (Node first = TicketShop.nodeBuilder().data(data).start();
+                Node second = TicketShop.nodeBuilder()
+                        .seeds(first.self().node().address())
+                        .data(data)
+                        .start()) {
+            assertThat(placeOrders(first::entity)).isEqualTo(phases);
+            Awaitility.await("the consumer has caught up")
+                    .atMost(LONG)
+                    .untilAsserted(() -> assertThat(readState(second::entity)).isEqualTo(simulated));
+        }
+    }
+
+    /** Places an order that succeeds, one for a seat that is taken, and one that the customer cannot afford. */
+    private static List<Phase> placeOrders(Entities shop) {
+        shop.get(Customer.class, "ann").once("deposit").await(new Customer.Deposit(10_000));
+        shop.get(Customer.class, "bob").once("deposit").await(new Customer.Deposit(100));
+        return List.of(
+                placeOrder(shop.get(Order.class, "1"), plan("ann", "A1", "A2"), true),
+                placeOrder(shop.get(Order.class, "2"), plan("bob", "A2"), false),
+                placeOrder(shop.get(Order.class, "3"), plan("bob", "A3"), true));
+    }
+
+    private static Phase placeOrder(EntityRef<Order> order, Order.Plan plan, boolean checksOut) {
+        order.once("start").await(Order.start(plan));
+        if (checksOut) {
+            order.once("check out").await(new Order.CheckOut());
+        }
+        return order.ask(Order.end(), LONG).toCompletableFuture().join().phase();
+    }
+
+    private static ShopState readState(Entities shop) {
+        return new ShopState(
+                List.of(
+                        shop.get(Customer.class, "ann").await(new Customer.Show()),
+                        shop.get(Customer.class, "bob").await(new Customer.Show())),
+                shop.get(Concert.class, "jazz").await(new Concert.Taken()));
+    }
+}
