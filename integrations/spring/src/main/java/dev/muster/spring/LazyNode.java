@@ -3,6 +3,7 @@ package dev.muster.spring;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.Entity;
+import dev.muster.sharding.simulation.CurrentSimulation;
 import java.io.Serial;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -22,13 +23,19 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
  * startup completes, instead of blocking on one of Spring's locks.
  */
 final class LazyNode implements SmartInitializingSingleton {
-    private final Supplier<Node> nodeBean;
+    /** Null if the context starts no node, because its test runs the application in an {@code ApplicationKit}. */
+    private final @Nullable Supplier<Node> nodeBean;
+
     private final CompletableFuture<Node> startedNode = new CompletableFuture<>();
     private final Set<Class<?>> injectedTypes = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Thread startingThread;
 
-    LazyNode(Supplier<Node> nodeBean) {
+    LazyNode(@Nullable Supplier<Node> nodeBean) {
         this.nodeBean = nodeBean;
+    }
+
+    static LazyNode forApplicationKit() {
+        return new LazyNode(null);
     }
 
     /** Starts the node on the calling thread and passes the result, or the failure, to all waiting threads. */
@@ -48,6 +55,11 @@ final class LazyNode implements SmartInitializingSingleton {
 
     /** Returns the node. Triggers its startup if that has not begun, and blocks while another thread is starting it. */
     Node get() {
+        if (nodeBean == null) {
+            throw new IllegalStateException(
+                    "this test starts no node, and an ApplicationKit does not simulate replicated"
+                            + " data; replace Counters, Sets or whichever such bean the application uses with a @MockitoBean");
+        }
         Thread thread = startingThread;
         if (Thread.currentThread().equals(thread)) {
             throw new NodeStillStartingException();
@@ -63,6 +75,9 @@ final class LazyNode implements SmartInitializingSingleton {
      * once all singletons exist.
      */
     <E extends Entity<E>> Entities<E> entities(Class<E> type) {
+        if (nodeBean == null) {
+            return id -> CurrentSimulation.entity(type, id);
+        }
         injectedTypes.add(type);
         return id -> get().entity(type, id);
     }

@@ -10,6 +10,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.Entity;
 import dev.muster.spring.settings.NodeProperties;
+import dev.muster.spring.settings.TestProperties;
 import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -52,12 +54,15 @@ public final class MusterAutoConfiguration {
     MusterAutoConfiguration() {}
 
     @Bean
-    LazyNode musterLateNode(ObjectProvider<Node> node) {
-        return new LazyNode(node::getObject);
+    LazyNode musterLateNode(ObjectProvider<Node> node, Environment environment) {
+        return environment.getProperty(TestProperties.START_NODE, Boolean.class, true)
+                ? new LazyNode(node::getObject)
+                : LazyNode.forApplicationKit();
     }
 
     @Bean
     @ConditionalOnMissingBean
+    @ConditionalOnProperty(name = TestProperties.START_NODE, matchIfMissing = true)
     Node musterNode(
             LazyNode lazyNode,
             ConfigurableListableBeanFactory beanFactory,
@@ -79,6 +84,18 @@ public final class MusterAutoConfiguration {
         }
     }
 
+    /** A prototype, because a builder is mutable and a test may add to it. */
+    @Bean
+    @Scope(BeanDefinition.SCOPE_PROTOTYPE)
+    @ConditionalOnProperty(name = TestProperties.START_NODE, havingValue = "false")
+    Node.Builder musterNodeBuilder(
+            ConfigurableListableBeanFactory beanFactory,
+            Environment environment,
+            ObjectProvider<NodeCustomizer> customizers) {
+        return createBuilder(
+                beanFactory, environment, customizers.orderedStream().toList());
+    }
+
     private static Node.Builder createBuilder(
             ConfigurableListableBeanFactory beanFactory, Environment environment, List<NodeCustomizer> customizers) {
         Node.Builder node = Node.named(environment.getProperty("spring.application.name", ""))
@@ -90,6 +107,7 @@ public final class MusterAutoConfiguration {
     }
 
     @Bean
+    @ConditionalOnProperty(name = TestProperties.START_NODE, matchIfMissing = true)
     NodeLifecycle musterLifecycle(Node node, ConfigurableApplicationContext context) {
         return new NodeLifecycle(node, context);
     }

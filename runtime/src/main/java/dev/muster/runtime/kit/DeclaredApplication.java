@@ -6,6 +6,7 @@ import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.consumer.SimulatedConsumers;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.sharding.EntityType;
+import dev.muster.sharding.simulation.CurrentSimulation;
 import dev.muster.sharding.simulation.SimulatedApplication;
 import dev.muster.sharding.simulation.SimulatedNode;
 import dev.muster.sharding.startup.StoreChecks;
@@ -48,6 +49,7 @@ public final class DeclaredApplication implements SimulatedApplication {
 
     @Override
     public void onNodeStarted(SimulatedNode node) {
+        CurrentSimulation.set(node.cluster());
         consumers.onNodeStarted(node);
     }
 

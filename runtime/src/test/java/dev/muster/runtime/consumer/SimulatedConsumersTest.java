@@ -292,6 +292,55 @@ class SimulatedConsumersTest {
     }
 
     @Test
+    void a_share_that_has_been_idle_still_times_out_a_call_that_never_completes() {
+        List<Long> calls = new ArrayList<>();
+        Node.Builder node = shop().consumer("mails", Order.class, event -> {
+            calls.add(event.event().cents());
+            return calls.size() == 2 ? new CompletableFuture<>() : CompletableFuture.completedFuture(null);
+        });
+        try (ApplicationKit app = ApplicationKit.of(node, 1)) {
+            add(app, "a", 1);
+            app.advance(Duration.ofDays(1));
+
+            add(app, "a", 2);
+            app.advance(Duration.ofMinutes(6));
+
+            assertThat(calls).containsExactly(1L, 2L, 2L);
+        }
+    }
+
+    @Test
+    void each_erased_event_is_handled_or_covered_by_a_gap_under_all_faults() {
+        ApplicationKit.explore(15, Mailer::new, Mailer::node, (mailer, app) -> {
+            add(app, "a", 1, 2);
+            app.injectFaults();
+            app.entity(Order.class, "a").tell(new Order.Cancel());
+            app.advance(Duration.ofMinutes(1));
+            app.stopFaults();
+            app.advance(Duration.ofMinutes(1));
+            add(app, "a", 3);
+            app.settle();
+
+            assertThat(String.join(
+                            ",", mailer.describeCalls().stream().distinct().toList()))
+                    .isIn("1,2,3", "gap to 2,3", "1,gap to 2,3", "1,2,gap to 2,3");
+        });
+    }
+
+    @Test
+    void the_same_seed_gives_the_same_trace() {
+        List<String> traces = new ArrayList<>();
+        for (int run = 0; run < 2; run++) {
+            try (ApplicationKit app = ApplicationKit.of(billingShop(), 7)) {
+                addUnderFaults(app);
+                traces.add(app.trace());
+            }
+        }
+
+        assertThat(traces.get(1)).contains("Add to Bill [all]").isEqualTo(traces.get(0));
+    }
+
+    @Test
     void a_stage_that_another_thread_completes_is_reported() throws InterruptedException {
         CompletableFuture<Void> sent = new CompletableFuture<>();
         try (ApplicationKit app = ApplicationKit.of(shop().consumer("mails", Order.class, event -> sent), 1)) {

@@ -63,6 +63,12 @@ public record ForwardedMessage(String type, String id, String name, byte[] value
         return new PreEncodedRef(this);
     }
 
+    /** Leaves out the bytes, whose default text differs between runs. */
+    @Override
+    public String toString() {
+        return name + " to " + type + " [" + id + "]";
+    }
+
     private record PreEncodedRef(ForwardedMessage forwarded) implements EntityRef<Forwarder>, OutboxTarget {
         @Override
         public EntityName entityName() {

@@ -45,4 +45,27 @@ import org.springframework.test.context.junit.jupiter.SpringExtension;
 @ContextCustomizerFactories(MusterTestSlice.class)
 @ImportAutoConfiguration(MusterAutoConfiguration.class)
 @AutoConfigureTestNode
-public @interface MusterTest {}
+public @interface MusterTest {
+    /**
+     * Whether a real node starts; true by default. If false, the test can inject the application's
+     * {@link dev.muster.runtime.Node.Builder}, with its entity beans, properties and customizers applied, and run it in
+     * an {@link dev.muster.runtime.ApplicationKit}. Each injection gets a new builder.
+     *
+     * <pre>{@code
+     * @MusterTest(startNode = false)
+     * class CheckoutTest {
+     *     @MockitoBean Prices prices;
+     *     @Autowired Node.Builder node;
+     *
+     *     @Test
+     *     void survives_faults() {
+     *         ApplicationKit.explore(100, () -> node, app -> { ... });
+     *     }
+     * }
+     * }</pre>
+     *
+     * <p>Injected {@link dev.muster.spring.Entities} then lead to the kit that is open on the calling thread. There is
+     * no {@code Node} bean, and the beans for replicated data throw {@link IllegalStateException} unless they are mocked.
+     */
+    boolean startNode() default true;
+}
