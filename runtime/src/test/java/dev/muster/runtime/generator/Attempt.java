@@ -1,0 +1,54 @@
+package dev.muster.runtime.generator;
+
+import dev.muster.runtime.generator.Action.Outcome;
+import dev.muster.runtime.generator.Action.Site;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** One run of a handler. */
+final class Attempt {
+    final int number;
+    final Input input;
+    final Outcome outcome;
+    final Instant time;
+
+    /** How often the entity had been erased before. */
+    final int generation;
+
+    /** The code that throws in this attempt, if any. */
+    final @Nullable Site failingSite;
+
+    /** The changes to the model that take effect if the attempt commits. */
+    final List<Runnable> onCommit = new ArrayList<>();
+
+    boolean isCommitted;
+    boolean hasRunAfterCommit;
+
+    Attempt(int number, Input input, Outcome outcome, Instant time, int generation, @Nullable Site failingSite) {
+        this.number = number;
+        this.input = input;
+        this.outcome = outcome;
+        this.time = time;
+        this.generation = generation;
+        this.failingSite = failingSite;
+    }
+
+    boolean changesState() {
+        return outcome == Outcome.WRITE || outcome == Outcome.ERASE;
+    }
+
+    /** Returns whether the attempt throws before its write, so that it must have no effect. */
+    boolean isDoomed() {
+        return failingSite == Site.HANDLER
+                || failingSite == Site.APPLY
+                || (failingSite == Site.REPLY_FUNCTION && outcome == Outcome.WRITE && input.channel.storesReply());
+    }
+
+    @Override
+    public String toString() {
+        return "attempt " + number + " of " + input + (outcome == input.action.outcome() ? "" : " as " + outcome)
+                + (failingSite == null ? "" : ", failing in " + failingSite);
+    }
+}

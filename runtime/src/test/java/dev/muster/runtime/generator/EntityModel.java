@@ -1,0 +1,37 @@
+package dev.muster.runtime.generator;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** What one generated entity must contain, according to the attempts that have committed. */
+final class EntityModel {
+    final Address address;
+
+    /** The attempts in the entity's ledger. */
+    final List<Integer> marks = new ArrayList<>();
+
+    final Map<String, Input> reminders = new TreeMap<>();
+
+    /** All messages that the entity has stored, by receiver and in order. */
+    final Map<Address, List<Input>> sent = new LinkedHashMap<>();
+
+    /** The number of the last input that took effect, for each {@link Input#orderedWith}. */
+    final Map<Object, Integer> lastCommittedInput = new HashMap<>();
+
+    int generation;
+
+    @Nullable
+    Attempt lastAttempt;
+
+    Instant lastActivation = Instant.MIN;
+
+    EntityModel(Address address) {
+        this.address = address;
+    }
+}

@@ -1,0 +1,63 @@
+package dev.muster.runtime.generator;
+
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+
+/** Something that a seed can enable. Leaving features out lets the remaining ones interact more often. */
+public enum Feature {
+    EVENT_SOURCED(0.7),
+    DURABLE(0.5),
+    REMEMBERED(0.25),
+    SMALL_CAPACITY(0.3),
+    SHORT_IDLE_TIME(0.4),
+    FEW_HELD_MESSAGES(0.15),
+    SHORT_REPLY_RETENTION(0.4),
+    FREQUENT_SNAPSHOTS(0.6),
+    FEW_KEPT_EVENTS(0.35),
+    OTHER_RESTART_BACKOFF(0.3),
+    ONCE(0.6),
+    TELLS(0.5),
+    OUTBOX(0.7),
+    RESPONSE_HANDLERS(0.6),
+    FULL_OUTBOX(0.05),
+    FULL_INBOX(0.05),
+    REJECTIONS(0.5),
+    DEFERRED_REPLIES(0.25),
+    TIMERS(0.3),
+    PIPES(0.3),
+    THEN_RUN(0.4),
+    FAILING_CODE(0.5),
+    /** User code that throws on every attempt, until the workload repairs it. */
+    BROKEN_CODE(0.3),
+    FAILING_RECOVERY(0.15),
+    ERASURE(0.55),
+    REMINDERS(0.5),
+    REPEATING_REMINDERS(0.2),
+    WORKFLOWS(0.4),
+    WORKFLOW_RETENTION(0.4),
+    WORKFLOW_OPERATOR(0.4),
+    CONSUMERS(0),
+    RELEASES(0.3),
+    RESTARTS(0.25),
+    INJECTED_FAULTS(0.7);
+
+    private final double probability;
+
+    Feature(double probability) {
+        this.probability = probability;
+    }
+
+    static Set<Feature> select(RandomGenerator random) {
+        Set<Feature> features = EnumSet.noneOf(Feature.class);
+        for (Feature feature : values()) {
+            if (random.nextDouble() < feature.probability) {
+                features.add(feature);
+            }
+        }
+        if (!features.contains(DURABLE)) {
+            features.add(EVENT_SOURCED);
+        }
+        return features;
+    }
+}

@@ -1,0 +1,117 @@
+package dev.muster.runtime.generator;
+
+import dev.muster.runtime.ApplicationKit;
+import dev.muster.runtime.Node;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.EvictionOrder;
+import dev.muster.sharding.Remember;
+import dev.muster.sharding.simulation.SimulatedCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/** The application and the workload of one seed. An instance can be run once. */
+public final class GeneratedApplication {
+    static final Duration MAX_RESTART_BACKOFF = Duration.ofSeconds(10);
+
+    private final Set<Feature> features;
+    private final ActionGenerator random;
+    private final Model model = new Model();
+    private final WorkflowModel workflows;
+    private final Node.Builder firstRelease;
+    private final Node.Builder nextRelease;
+
+    /** Generates the application of a seed. */
+    public GeneratedApplication(long seed) {
+        SplittableRandom source = new SplittableRandom(~seed);
+        features = Feature.select(source);
+        random = new ActionGenerator(source.split(), features);
+        // Runs are generated while faults strike, so they must not draw from the numbers that decide the workload.
+        workflows = new WorkflowModel(model, new ActionGenerator(source.split(), random));
+        firstRelease = release(false);
+        nextRelease = release(true);
+    }
+
+    /** Returns the builder of the first release. */
+    public Node.Builder node() {
+        return firstRelease;
+    }
+
+    public Set<Feature> features() {
+        return features;
+    }
+
+    /** Returns the rare paths that the run has reached. */
+    public Set<RarePath> reachedPaths() {
+        return model.reachedPaths();
+    }
+
+    /**
+     * Runs the workload.
+     *
+     * @throws AssertionError if Muster breaks a rule of the model or logs an internal error
+     */
+    public void run(ApplicationKit app, SimulatedCluster cluster) {
+        model.attach(cluster);
+        cluster.trace().addNote("test", () -> "enables " + features);
+        StoreWatcher store = new StoreWatcher(model, workflows);
+        app.invariant("model", () -> {
+            store.poll();
+            model.throwIfViolated();
+        });
+        LogWatcher log = LogWatcher.install(model);
+        try {
+            new Workload(app, model, workflows, store, random, nextRelease).run();
+            model.throwIfViolated();
+        } finally {
+            log.uninstall();
+        }
+    }
+
+    private Node.Builder release(boolean isLater) {
+        // A new version of apply needs all events to compute the state again.
+        int applyVersion = isLater && !random.has(Feature.FEW_KEPT_EVENTS) ? 2 : 1;
+        EntitySettings journaled = settings(true);
+        if (random.has(Feature.FREQUENT_SNAPSHOTS)) {
+            journaled = journaled.withSnapshotEvery(random.between(1, 4));
+        }
+        if (random.has(Feature.FEW_KEPT_EVENTS)) {
+            journaled = journaled.withKeptEvents(random.between(0, 4));
+        }
+        Node.Builder node = Node.named("generated")
+                .entity(Journaled.class, () -> new Journaled(model, workflows, applyVersion), journaled)
+                .entity(Stateful.class, () -> new Stateful(model, workflows), settings(true));
+        if (random.has(Feature.WORKFLOWS)) {
+            node.entity(Flow.class, () -> new Flow(workflows, isLater), settings(false));
+        }
+        if (random.has(Feature.SHORT_REPLY_RETENTION) || random.has(Feature.FULL_OUTBOX)) {
+            // The limits of the outbox and the inbox are derived from the number of replies.
+            node.settings(Map.of("muster.once.remember", "1m", "muster.once.most", random.pick(List.of(1, 2, 5, 100))));
+        }
+        return node;
+    }
+
+    private EntitySettings settings(boolean mayRemember) {
+        EntitySettings settings = EntitySettings.defaults();
+        if (mayRemember && random.has(Feature.REMEMBERED)) {
+            settings = settings.withRemember(Remember.ENTITIES);
+        }
+        if (random.has(Feature.SMALL_CAPACITY)) {
+            settings = settings.withCapacity(random.between(1, 2))
+                    .withEvictionOrder(random.pick(List.of(EvictionOrder.values())));
+        }
+        if (random.has(Feature.SHORT_IDLE_TIME)) {
+            settings = settings.withPassivateAfter(Duration.ofMillis(random.pick(List.of(50, 1000, 8000))));
+        }
+        if (random.has(Feature.FEW_HELD_MESSAGES)) {
+            settings = settings.withHeldMessages(random.between(1, 3));
+        }
+        if (random.has(Feature.OTHER_RESTART_BACKOFF)) {
+            settings =
+                    settings.withRestartBackoff(Duration.ofMillis(random.pick(List.of(1, 2000))), MAX_RESTART_BACKOFF);
+        }
+        return settings;
+    }
+}

@@ -1,0 +1,91 @@
+package dev.muster.runtime.generator;
+
+import dev.muster.runtime.generator.Action.Outcome;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** One request, message, response, reminder, timer or pipe result, and what has become of it. */
+final class Input {
+    /** How an input reaches its entity. */
+    enum Channel {
+        ASK,
+        TELL,
+        ONCE,
+        MESSAGE,
+        RESPONSE,
+        REMINDER,
+        TIMER,
+        PIPE,
+        STEP,
+        CONSUMER;
+
+        /** Returns whether the reply is stored with the write, and the request is resent until that reply arrives. */
+        boolean storesReply() {
+            return this == ONCE || this == MESSAGE || this == STEP || this == CONSUMER;
+        }
+    }
+
+    final int number;
+    final Channel channel;
+    final Address target;
+    final Action action;
+
+    /** The attempt that created this input; null if the workload, a workflow or a consumer did. */
+    final @Nullable Attempt cause;
+
+    final List<Attempt> attempts = new ArrayList<>();
+
+    /** The attempt that took effect or whose reply was seen. Only {@code once} starts over in each generation. */
+    final Map<Integer, Attempt> finalAttemptByGeneration = new HashMap<>();
+
+    int commits;
+    int troubleStrikes;
+
+    /** Whether the caller received a failure which promises that the request has no effect. */
+    boolean isRefused;
+
+    Instant due = Instant.MIN;
+    String reminderName = "";
+    boolean isRepeating;
+
+    /** The input for the sender's reply or rejection handler, if this is a message that has one. */
+    @Nullable
+    Input response;
+
+    /** Identifies the inputs that must take effect in the order of their numbers; null if there is no such order. */
+    @Nullable
+    Object orderedWith;
+
+    Runnable onFirstCommit = () -> {};
+
+    Input(int number, Channel channel, Address target, Action action, @Nullable Attempt cause) {
+        this.number = number;
+        this.channel = channel;
+        this.target = target;
+        this.action = action;
+        this.cause = cause;
+    }
+
+    boolean erases() {
+        return action.outcome() == Outcome.ERASE;
+    }
+
+    /** Returns whether the input has committed, or has had an attempt that may have ended it without a visible write. */
+    boolean mayBeFinished() {
+        return commits > 0 || attempts.stream().anyMatch(attempt -> !attempt.isDoomed() && !attempt.changesState());
+    }
+
+    Instant lastAttemptOr(Instant earliest) {
+        Instant last = attempts.isEmpty() ? earliest : attempts.get(attempts.size() - 1).time;
+        return last.isAfter(earliest) ? last : earliest;
+    }
+
+    @Override
+    public String toString() {
+        return "input " + number + " (" + channel + " to " + target + ": " + action.outcome() + ")";
+    }
+}

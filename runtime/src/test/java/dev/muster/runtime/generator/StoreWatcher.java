@@ -1,0 +1,163 @@
+package dev.muster.runtime.generator;
+
+import dev.muster.runtime.generator.Interpreter.Ledger;
+import dev.muster.runtime.generator.Interpreter.Mark;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.delivery.DeliveryEntry;
+import dev.muster.sharding.saga.WorkflowState;
+import dev.muster.sharding.simulation.StoredData;
+import dev.muster.sharding.storage.StoredDeliveryState;
+import dev.muster.sharding.storage.StoredEvent;
+import dev.muster.sharding.storage.StoredState;
+import dev.muster.sharding.storage.TypeStorage;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** Reads what each step has committed from the simulated store, and reports it to the models. */
+final class StoreWatcher {
+    private static final long GENERATION_SPACING = 1 << 20;
+
+    private final Model model;
+    private final WorkflowModel workflows;
+    private final List<Watched> entities = new ArrayList<>();
+    private final Map<String, Cursor> flows = new LinkedHashMap<>();
+
+    /** The data of one persistence id, and the sequence number or revision up to which it has been read. */
+    private static final class Cursor {
+        final StoredData data;
+        long position;
+
+        Cursor(StoredData data) {
+            this.data = data;
+        }
+
+        /** Moves to the end, and returns whether anything was written. */
+        boolean advance() {
+            long previous = position;
+            position = Math.max(data.highestSequenceNr(), data.revision());
+            return position != previous;
+        }
+    }
+
+    private record Watched(EntityModel entity, Cursor cursor) {}
+
+    StoreWatcher(Model model, WorkflowModel workflows) {
+        this.model = model;
+        this.workflows = workflows;
+    }
+
+    void poll() {
+        while (entities.size() < model.entityCount()) {
+            EntityModel entity = model.entities().get(entities.size());
+            entities.add(new Watched(entity, cursorOf(entity.address.type(), entity.address.id())));
+        }
+        for (Watched watched : entities) {
+            long previous = watched.cursor().position;
+            if (!watched.cursor().advance()) {
+                continue;
+            }
+            if (watched.entity().address.isEventSourced()) {
+                readJournal(watched.entity(), watched.cursor().data, previous);
+            } else {
+                readState(watched.entity(), watched.cursor().data);
+            }
+        }
+        for (String id : workflows.ids()) {
+            Cursor cursor = flows.computeIfAbsent(id, any -> cursorOf(Flow.class, id));
+            if (cursor.advance()) {
+                readWorkflow(id, cursor.data);
+            }
+        }
+    }
+
+    private void readJournal(EntityModel entity, StoredData data, long previous) {
+        if (data.highestSequenceNr() / GENERATION_SPACING > previous / GENERATION_SPACING) {
+            model.onErased(entity);
+            return;
+        }
+        for (StoredData.JournalEntry entry :
+                data.journal().tailMap(previous, false).values()) {
+            if (entry.payload() instanceof StoredEvent stored) {
+                Mark mark = (Mark) protocolOf(Journaled.class).decodeEvent(stored.event());
+                model.onCommit(model.attempt(mark.attempt()));
+                entity.marks.add(mark.attempt());
+            }
+        }
+        for (StoredData.JournalEntry entry :
+                data.journal().tailMap(previous, false).values()) {
+            if (entry.payload() instanceof StoredDeliveryState stored) {
+                stored.part().entries().forEach(this::readDeliveryEntry);
+            }
+        }
+        model.countIf(data.latestSnapshot(Long.MAX_VALUE).isPresent(), RarePath.SNAPSHOT_STORED);
+        model.countIf(data.journal().firstKey() % GENERATION_SPACING > 1, RarePath.OLD_EVENTS_DELETED);
+    }
+
+    /** Recognizes a write without events by the inputs that it stores. */
+    private void readDeliveryEntry(DeliveryEntry entry) {
+        Object request = null;
+        // A reminder without a request holds a response whose handler has to wait.
+        if (entry instanceof DeliveryEntry.Reminder reminder
+                && !reminder.request().name().isEmpty()) {
+            request = protocolOf(Journaled.class).decodeRequest(reminder.request());
+        } else if (entry instanceof DeliveryEntry.OutgoingMessage message) {
+            for (Class<?> type : List.of(Journaled.class, Stateful.class)) {
+                if (protocolOf(type).name().equals(message.to().type())) {
+                    request = protocolOf(type).decodeRequest(message.message());
+                }
+            }
+        }
+        model.countIf(entry instanceof DeliveryEntry.SenderEvicted, RarePath.INBOX_EVICTION);
+        if (request instanceof Interpreter.InputRequest stored) {
+            Attempt cause = Objects.requireNonNull(model.input(stored.input()).cause);
+            model.countIf(!cause.isCommitted, RarePath.WRITE_WITHOUT_EVENTS);
+            model.onCommit(cause);
+        }
+    }
+
+    private void readState(EntityModel entity, StoredData data) {
+        if (!(data.state().orElse(null) instanceof StoredState stored)) {
+            model.onErased(entity);
+            return;
+        }
+        List<Integer> marks = ((Ledger) protocolOf(Stateful.class).decodeState(stored.state())).attempts();
+        if (marks.size() > entity.marks.size()) {
+            int last = marks.get(marks.size() - 1);
+            model.onCommit(model.attempt(last));
+            entity.marks.add(last);
+        }
+        model.require(marks.equals(entity.marks), "A write must extend the stored state", entity.address, marks);
+    }
+
+    private void readWorkflow(String id, StoredData data) {
+        if (data.state().orElse(null) instanceof StoredState stored) {
+            workflows.onStored(id, (WorkflowState<?>) protocolOf(Flow.class).decodeState(stored.state()));
+        } else {
+            workflows.onErased(id);
+        }
+    }
+
+    /** Checks that no snapshot from before an erasure is left, once that erasure has been acknowledged. */
+    void requireNoSnapshotUpTo(Attempt erasure) {
+        Address address = erasure.input.target;
+        long end = (erasure.generation + 1) * GENERATION_SPACING;
+        String typeName = protocolOf(address.type()).name();
+        for (String slot : List.of(typeName, typeName + "#2")) {
+            StoredData data = model.cluster().store().dataOf(TypeStorage.persistenceIdOf(slot, address.id()));
+            model.require(data.latestSnapshot(end).isEmpty(), "An erasure must delete all snapshots", erasure);
+        }
+    }
+
+    private Cursor cursorOf(Class<?> type, String id) {
+        return new Cursor(model.cluster()
+                .store()
+                .dataOf(TypeStorage.persistenceIdOf(protocolOf(type).name(), id)));
+    }
+
+    private TypeProtocol protocolOf(Class<?> type) {
+        return model.cluster().testNode().typeContextOf(type).protocol();
+    }
+}

@@ -1,0 +1,354 @@
+package dev.muster.runtime.generator;
+
+import dev.muster.runtime.ApplicationKit;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.generator.Action.Outcome;
+import dev.muster.runtime.generator.Action.Trouble;
+import dev.muster.runtime.generator.Flow.Plan;
+import dev.muster.runtime.generator.Input.Channel;
+import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.WriteFailed;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/**
+ * Drives one generated application through four phases: random requests under faults, a period without faults in which
+ * broken code must not hold up anything else, the repair after which everything must finish, and a restart.
+ */
+final class Workload {
+    private static final Duration MAX_TIME_TO_FINISH = Duration.ofHours(2);
+    private static final int CROWD_SIZE = 12;
+
+    private final ApplicationKit app;
+    private final Model model;
+    private final WorkflowModel workflows;
+    private final StoreWatcher store;
+    private final ActionGenerator random;
+    private final Node.Builder nextRelease;
+    private final List<KeyedRequest> keyedRequests = new ArrayList<>();
+    private final List<Attempt> acknowledgedErasures = new ArrayList<>();
+
+    private record KeyedRequest(Input input, Instant firstTried) {}
+
+    Workload(
+            ApplicationKit app,
+            Model model,
+            WorkflowModel workflows,
+            StoreWatcher store,
+            ActionGenerator random,
+            Node.Builder nextRelease) {
+        this.app = app;
+        this.model = model;
+        this.workflows = workflows;
+        this.store = store;
+        this.random = random;
+        this.nextRelease = nextRelease;
+    }
+
+    void run() {
+        sendRandomRequests();
+        if (random.has(Feature.BROKEN_CODE)) {
+            requireServiceDespiteBrokenCode();
+        }
+        model.repair();
+        finishAllWork();
+        requireRecovery();
+    }
+
+    private void sendRandomRequests() {
+        if (random.has(Feature.RELEASES)) {
+            app.nextRelease(nextRelease);
+        }
+        if (random.has(Feature.INJECTED_FAULTS)) {
+            app.injectFaults();
+        }
+        double pauseRate = random.pick(List.of(0.2, 0.5, 0.9));
+        for (int left = random.between(3, 16); left > 0; left--) {
+            performRandomOperation();
+            if (random.chance(pauseRate)) {
+                app.advance(random.delay());
+            }
+        }
+        app.advance(random.delay());
+        app.stopFaults();
+        model.planRecoveryFailures(0);
+    }
+
+    private void performRandomOperation() {
+        if (random.sometimes(Feature.RESTARTS, 0.1)) {
+            app.restart();
+        } else if (random.sometimes(Feature.RELEASES, 0.05)) {
+            app.switchTo(nextRelease);
+        } else if (random.sometimes(Feature.FAILING_RECOVERY, 0.15)) {
+            model.planRecoveryFailures(random.between(1, 3));
+        } else if (random.sometimes(Feature.FULL_INBOX, 0.12)) {
+            sendFromCrowd();
+        } else if (random.sometimes(Feature.WORKFLOWS, 0.45)) {
+            operateWorkflow(random.workflowId());
+        } else if (random.sometimes(Feature.ONCE, 0.25) && !keyedRequests.isEmpty()) {
+            askOnce(random.pick(keyedRequests));
+        } else if (random.sometimes(Feature.ONCE, 0.5)) {
+            Input input = model.newInput(Channel.ONCE, random.address(), random.action(), null);
+            keyedRequests.add(new KeyedRequest(input, app.now()));
+            askOnce(keyedRequests.get(keyedRequests.size() - 1));
+        } else if (random.sometimes(Feature.TELLS, 0.3)) {
+            tell(newOrderedInput(Channel.TELL, random.address(), random.action()));
+        } else {
+            ask(newOrderedInput(Channel.ASK, random.address(), random.action()));
+        }
+    }
+
+    /** Makes more entities send to one receiver than a small inbox has room for. */
+    private void sendFromCrowd() {
+        FollowUp send = new FollowUp.Send(random.address(), Action.WRITE, null, false);
+        Action action = new Action(Outcome.WRITE, 1, List.of(send), Trouble.NONE);
+        for (int index = 0; index < CROWD_SIZE; index++) {
+            ask(newOrderedInput(Channel.ASK, new Address(false, "crowd" + index), action));
+        }
+    }
+
+    private Input newOrderedInput(Channel channel, Address target, Action action) {
+        Input input = model.newInput(channel, target, action, null);
+        input.orderedWith = model.cluster().testNode();
+        return input;
+    }
+
+    private void tell(Input input) {
+        try {
+            if (input.target.isEventSourced()) {
+                app.entity(Journaled.class, input.target.id()).tell(Journaled.run(input));
+            } else {
+                app.entity(Stateful.class, input.target.id()).tell(Stateful.run(input));
+            }
+        } catch (Overloaded overloaded) {
+            model.onRefusal(input, overloaded);
+        }
+    }
+
+    private CompletionStage<Integer> send(Input input) {
+        return input.target.isEventSourced()
+                ? app.entity(Journaled.class, input.target.id()).ask(Journaled.run(input))
+                : app.entity(Stateful.class, input.target.id()).ask(Stateful.run(input));
+    }
+
+    private void ask(Input input) {
+        observe(send(input), reply -> onReply(input, reply), failure -> onFailure(input, failure));
+    }
+
+    private void askOnce(KeyedRequest request) {
+        Input input = request.input();
+        String key = "key" + input.number;
+        String id = input.target.id();
+        int generation = model.entity(input.target).generation;
+        Instant sent = app.now();
+        CompletionStage<Integer> result = input.target.isEventSourced()
+                ? app.entity(Journaled.class, id)
+                        .once(key, request.firstTried())
+                        .ask(Journaled.run(input))
+                : app.entity(Stateful.class, id).once(key, request.firstTried()).ask(Stateful.run(input));
+        observe(
+                result,
+                reply -> {
+                    onReply(input, reply);
+                    if (reply != Interpreter.DEFERRED_REPLY) {
+                        Attempt attempt = model.attempt(reply);
+                        model.countIf(attempt.time.isBefore(sent), RarePath.STORED_REPLY_RETURNED);
+                        model.require(
+                                attempt.generation >= generation || attempt.outcome == Outcome.ERASE,
+                                "An erased reply must not return",
+                                attempt);
+                    }
+                },
+                failure -> onFailure(input, failure));
+    }
+
+    private void onReply(Input input, int reply) {
+        model.onReply(input, reply);
+        if (input.erases()) {
+            acknowledgedErasures.add(model.attempt(reply));
+            store.requireNoSnapshotUpTo(model.attempt(reply));
+        }
+    }
+
+    private void onFailure(Input input, Throwable failure) {
+        String message = String.valueOf(failure.getMessage());
+        if (failure instanceof RequestRejected) {
+            model.onRejection(input, message);
+        } else if (failure instanceof NotOwner || failure instanceof Overloaded) {
+            model.countIf(failure instanceof Overloaded, RarePath.ASK_OVERLOADED);
+            if (message.contains("its outbox has") || message.contains("its inbox has")) {
+                model.count(input.erases() ? RarePath.ASK_BLOCKED_BY_ERASURE : RarePath.ASK_BLOCKED_BY_FULL_OUTBOX);
+            }
+            if (input.channel == Channel.ASK) {
+                model.onRefusal(input, failure);
+            }
+        } else if (failure instanceof RequestForgotten) {
+            model.count(RarePath.REQUEST_FORGOTTEN);
+            model.require(
+                    random.has(Feature.SHORT_REPLY_RETENTION) || random.has(Feature.FULL_OUTBOX),
+                    "A recent key must not be forgotten",
+                    input);
+        } else if (failure instanceof AskTimeout) {
+            model.count(RarePath.ASK_TIMED_OUT);
+        } else if (failure instanceof WriteFailed) {
+            model.count(RarePath.WRITE_FAILED);
+        } else {
+            model.require(failure instanceof EntityFailed, "An ask must fail in a documented way", input, failure);
+        }
+    }
+
+    private void operateWorkflow(String id) {
+        EntityRef<Flow> flow = app.entity(Flow.class, id);
+        WorkflowRun current = workflows.storedRun(id);
+        if (current == null || random.chance(0.25)) {
+            Plan plan = workflows.newPlan(id, null);
+            WorkflowRun run = workflows.runOf(plan);
+            observe(
+                    flow.ask(Flow.start(plan)),
+                    status -> model.require(
+                            run.progress.phase() != SagaPhase.NEW, "An acknowledged start must have committed", run));
+        } else if (workflows.spec().hasSignal() && random.chance(0.5)) {
+            signal(current);
+        } else if (random.sometimes(Feature.WORKFLOW_OPERATOR, 0.35)) {
+            observe(flow.ask(Flow.undo("planned")), status -> {});
+        } else if (random.sometimes(Feature.WORKFLOW_OPERATOR, 0.4)) {
+            observe(flow.ask(Flow.retry()), status -> {});
+        } else if (random.sometimes(Feature.WORKFLOW_OPERATOR, 0.3) && !current.progress.isFinished()) {
+            workflows.onSkipRequested(id);
+            observe(
+                    flow.ask(Flow.skip(current.progress.step())),
+                    status -> model.count(RarePath.WORKFLOW_STEP_SKIPPED));
+        } else if (random.sometimes(Feature.ERASURE, 0.6)) {
+            observe(flow.ask(Flow.forget()), done -> {});
+        } else {
+            observe(flow.ask(Flow.end()), status -> model.require(status.isOver(), "end() must wait for the end", id));
+        }
+    }
+
+    private void signal(WorkflowRun run) {
+        observe(app.entity(Flow.class, run.id).ask(new WorkflowSpec.Signal()), done -> {
+            model.count(RarePath.WORKFLOW_SIGNALED);
+            run.isSignalAcknowledged |= run.equals(workflows.storedRun(run.id));
+        });
+    }
+
+    private <T> void observe(CompletionStage<T> result, Consumer<T> onReply) {
+        observe(result, onReply, failure -> {});
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback reports its own failure to the model.
+    private <T> void observe(CompletionStage<T> result, Consumer<T> onReply, Consumer<Throwable> onFailure) {
+        result.whenComplete((reply, failure) -> {
+            try {
+                if (failure == null) {
+                    onReply.accept(reply);
+                } else {
+                    onFailure.accept(failure instanceof CompletionException ? failure.getCause() : failure);
+                }
+            } catch (RuntimeException unexpected) {
+                model.require(false, "A result must make sense to the model", reply, failure, unexpected);
+            }
+        });
+    }
+
+    private void requireServiceDespiteBrokenCode() {
+        app.advance(Model.MAX_STALL.plusSeconds(20));
+        model.requireProgress();
+        model.countIf(!model.unfinishedInputs().isEmpty(), RarePath.SERVED_DESPITE_BROKEN_CODE);
+        model.entities().forEach(entity -> requireRead(entity.address));
+        workflows.unfinishedRuns().forEach(this::requireListedIfStuck);
+    }
+
+    private void requireListedIfStuck(WorkflowRun run) {
+        SagaProgress progress = run.progress;
+        String type = model.cluster().testNode().typeContextOf(Flow.class).typeName();
+        boolean hasFailedWithoutFaults = run.lastFailure.isAfter(app.now().minus(Model.MAX_STALL))
+                && run.lastFailure.isBefore(app.now().minusSeconds(1))
+                && run.lastFailureTurn == progress.turn();
+        if (progress.isStuck() && hasFailedWithoutFaults) {
+            model.require(
+                    model.cluster().runningNodes().stream()
+                            .anyMatch(node -> node.stuckWorkflows()
+                                    .findByType(type, app.now())
+                                    .containsKey(run.id)),
+                    "A stuck workflow must be listed",
+                    run);
+        }
+    }
+
+    /** Reads an entity. The model compares its state when the handler runs. */
+    private void requireRead(Address address) {
+        try {
+            app.await(send(model.newInput(Channel.ASK, address, Action.READ, null)));
+        } catch (CompletionException failure) {
+            model.require(
+                    model.mayBeBackingOff(address, GeneratedApplication.MAX_RESTART_BACKOFF.multipliedBy(2)),
+                    "An entity must answer when there are no faults",
+                    address,
+                    failure.getCause());
+        }
+    }
+
+    private void finishAllWork() {
+        Instant deadline = app.now().plus(MAX_TIME_TO_FINISH);
+        do {
+            // Timers and pipes are not tracked, because they may be lost. This outlasts each of them.
+            Duration pause = Duration.ofSeconds(101);
+            int activity;
+            do {
+                activity = model.attemptCount();
+                if (random.has(Feature.WORKFLOWS) && workflows.spec().hasSignal()) {
+                    workflows.unfinishedRuns().stream()
+                            .filter(run -> !run.isSignalAcknowledged && !run.progress.isFinished())
+                            .forEach(this::signal);
+                }
+                app.advance(pause);
+                if (app.now().isAfter(deadline)) {
+                    throw new AssertionError("All work must finish: " + model.unfinishedInputs() + " "
+                            + workflows.unfinishedRuns() + ", last active " + model.attempt(model.attemptCount() - 1));
+                }
+            } while (activity != model.attemptCount() || hasUnfinishedWork());
+            app.settle();
+        } while (hasUnfinishedWork());
+    }
+
+    private boolean hasUnfinishedWork() {
+        return !model.unfinishedInputs().isEmpty()
+                || !workflows.unfinishedRuns().isEmpty();
+    }
+
+    /** Checks that a restart brings back exactly what has been committed. */
+    private void requireRecovery() {
+        acknowledgedErasures.forEach(store::requireNoSnapshotUpTo);
+        Instant restarted = app.now();
+        app.restart();
+        app.advance(Duration.ofSeconds(30));
+        for (EntityModel entity : model.entities()) {
+            if (random.has(Feature.REMEMBERED) && !random.has(Feature.SMALL_CAPACITY) && !entity.marks.isEmpty()) {
+                model.count(RarePath.REMEMBERED_ENTITY_REACTIVATED);
+                model.require(
+                        !entity.lastActivation.isBefore(restarted),
+                        "A remembered entity must be reactivated",
+                        entity.address);
+            }
+            requireRead(entity.address);
+        }
+        keyedRequests.stream()
+                .filter(request -> request.input().action.followUps().isEmpty())
+                .forEach(this::askOnce);
+        app.settle();
+    }
+}
