@@ -66,7 +66,7 @@ final class MessageRelay {
     record SettlementResult(HandledMessage message, boolean isSettled) {}
 
     /** A timer message that makes the relay retry its sends and store its progress. */
-    record Tick(MessageRelay relay) {}
+    record Tick(MessageRelay relay, long dueNanos) {}
 
     MessageRelay(Activation activation, EntityTypeContext typeContext) {
         this.activation = activation;
@@ -214,7 +214,7 @@ final class MessageRelay {
         if (!isTickScheduled || atNanos - nextTickNanos < 0) {
             isTickScheduled = true;
             nextTickNanos = atNanos;
-            activation.tellAfter(Duration.ofNanos(Math.max(1, delayNanos)), new Tick(this));
+            activation.tellAfter(Duration.ofNanos(Math.max(1, delayNanos)), new Tick(this, atNanos));
         }
     }
 
@@ -225,10 +225,11 @@ final class MessageRelay {
     }
 
     /**
-     * Consumes a tick. Returns false if it is stale, because it belongs to an earlier instance or no tick is scheduled.
+     * Consumes a tick. Returns false if it is stale, because it belongs to an earlier instance or an earlier tick has
+     * replaced it. Accepting a replaced tick would double the ticks in each round, because a round can schedule two.
      */
     boolean acceptTick(Tick tick) {
-        boolean isExpected = tick.relay() == this && isTickScheduled;
+        boolean isExpected = tick.relay() == this && isTickScheduled && tick.dueNanos() == nextTickNanos;
         isTickScheduled &= !isExpected;
         return isExpected;
     }
