@@ -9,6 +9,7 @@ import dev.muster.benchmarks.handoff.HandOffBenchmark;
 import dev.muster.benchmarks.hot.HotValueBenchmark;
 import dev.muster.benchmarks.journal.CassandraJournalBenchmark;
 import dev.muster.benchmarks.journal.HistoryReadBenchmark;
+import dev.muster.benchmarks.kit.KitBenchmark;
 import dev.muster.benchmarks.local.LocalMessagingBenchmark;
 import dev.muster.benchmarks.locks.LockBenchmark;
 import dev.muster.benchmarks.measure.BenchOptions;
@@ -63,6 +64,7 @@ public final class Bench {
                     "hot", "one contended value: a replicated counter compared with an entity", HotValueBenchmark::run),
             new Case("store", "event write throughput and recovery time on SQLite", SqliteStoreBenchmark::run),
             new Case("delivery", "cost of exactly-once transfers between entities", DeliveryBenchmark::run),
+            new Case("kit", "seeds that ApplicationKit explores per second", KitBenchmark::run),
             new Case("observation", "overhead of metrics and tracing per ask", ObservationBenchmark::run),
             new Case(
                     "locks",

@@ -34,6 +34,7 @@ public final class BenchOptions {
             "modes",
             "subjects",
             "seconds",
+            "seeds",
             "settle",
             "nodes",
             "warm-ups",
