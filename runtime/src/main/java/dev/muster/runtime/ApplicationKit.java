@@ -8,7 +8,6 @@ import dev.muster.runtime.kit.TraceFormat;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.simulation.SimulatedCluster;
 import dev.muster.sharding.simulation.StoredEntity;
 import dev.muster.sharding.simulation.Trace;
@@ -261,7 +260,7 @@ public final class ApplicationKit implements AutoCloseable {
 
     private StoredEntity stored(Class<?> type, String id) {
         SimulatedCluster cluster = run.cluster();
-        return new StoredEntity(cluster.store(), cluster.testNode().typeContextOf(type), EntityName.requireValidId(id));
+        return new StoredEntity(cluster.store(), cluster.testNode().typeContextOf(type), id);
     }
 
     /** Returns the virtual time, which {@code now()} in an entity returns too. */

@@ -16,14 +16,18 @@ import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What an application can do in the kit, and which faults it meets. */
 @SuppressWarnings("FutureReturnValueIgnored") // settle() waits for the replies.
@@ -126,7 +130,10 @@ class ApplicationKitTest {
 
         public record PayInBlockingCall() implements Request<Teller, Void> {}
 
+        public record Forward() implements Request<Teller, Long> {}
+
         Teller() {
+            on(Forward.class, forward -> reply(entity(Teller.class, "t").await(new PayAndRefund())));
             on(PayOnce.class, pay -> reply(account().once(pay.key()).await(new Deposit(5))));
             on(PayAndRefund.class, pay -> {
                 account().await(new Deposit(5));
@@ -161,6 +168,36 @@ class ApplicationKitTest {
     }
 
     @Test
+    @Tag("slow")
+    void a_keyed_await_in_a_handler_needs_no_retry_on_a_real_node(@TempDir Path data) {
+        try (Node node =
+                Bank.node().entity(Teller.class, Teller::new).data(data).start()) {
+            EntityRef<Teller> teller = node.entity(Teller.class, "t");
+            teller.ask(new Teller.PayOnce("warm-up"), Duration.ofMinutes(1))
+                    .toCompletableFuture()
+                    .join();
+
+            // A retry would start after three seconds.
+            CompletionStage<Long> reply = teller.ask(new Teller.PayOnce("timed"), Duration.ofMillis(2900));
+
+            assertThat(reply.toCompletableFuture().join()).isEqualTo(10);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void money_is_conserved_for_a_thousand_seeds() {
+        Map<InjectedFault, Long> counts = ApplicationKit.explore(1000, Bank::node, app -> {
+            transferUnderFaults(app);
+            assertThat(balance(app, "a") + balance(app, "b")).isEqualTo(1000);
+        });
+
+        assertThat(counts.keySet())
+                .filteredOn(kind -> counts.get(kind) == 0)
+                .containsExactly(InjectedFault.LOST_CALL_RESULT, InjectedFault.NEXT_RELEASE);
+    }
+
+    @Test
     void a_blocking_call_can_await_an_entity() {
         try (ApplicationKit app = withTeller()) {
             app.entity(Teller.class, "t").await(new Teller.PayInBlockingCall());
@@ -179,6 +216,16 @@ class ApplicationKitTest {
             assertThatThrownBy(() -> app.entity(Teller.class, "t").await(new Teller.PayAndRefund()))
                     .hasMessageContaining("[empty] is violated");
         }
+    }
+
+    @Test
+    void a_timeout_that_nested_waits_cause_is_explained_in_the_report() {
+        assertThatThrownBy(() ->
+                        ApplicationKit.explore(20, () -> Bank.node().entity(Teller.class, Teller::new), app -> {
+                            app.entity(Teller.class, "t").tell(new Teller.PayAndRefund());
+                            app.entity(Teller.class, "u").await(new Teller.Forward());
+                        }))
+                .hasMessageContainingAll("AskTimeout", "may be caused by the kit");
     }
 
     @Test

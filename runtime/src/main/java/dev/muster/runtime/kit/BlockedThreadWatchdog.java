@@ -1,12 +1,12 @@
 package dev.muster.runtime.kit;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.simulation.VirtualScheduler;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reports application code that blocks the kit's thread in real time, which would otherwise hang the test without an
@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * that is stopped at a breakpoint is runnable, so debugging does not trigger it.
  */
 final class BlockedThreadWatchdog implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(BlockedThreadWatchdog.class);
+    private static final Logger LOG = OneLineLogger.of(BlockedThreadWatchdog.class);
     private static final int MAX_BLOCKED_SECONDS = 10;
     private static final ScheduledThreadPoolExecutor SAMPLER = createSampler();
 

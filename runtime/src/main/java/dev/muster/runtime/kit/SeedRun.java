@@ -4,6 +4,7 @@ import dev.muster.membership.log.LogSanitizer;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.sharding.simulation.FaultInjector;
 import dev.muster.sharding.simulation.SimulatedCluster;
+import dev.muster.sharding.simulation.Trace;
 import dev.muster.sharding.simulation.UnfinishedWork;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,6 +27,7 @@ public final class SeedRun implements AutoCloseable {
     private final Map<String, Runnable> invariants = new LinkedHashMap<>();
     private final BlockedThreadWatchdog watchdog;
     private boolean isCheckingInvariants;
+    private boolean hasNotedHeldUpWait;
     private boolean addsTraceToFailures;
 
     /** Starts a run that skips the faults for which {@code isAllowed} is false. */
@@ -85,6 +87,14 @@ public final class SeedRun implements AutoCloseable {
 
     private void afterStep() {
         watchdog.throwIfBlocked();
+        if (!hasNotedHeldUpWait && cluster.scheduler().isAnyWaitHeldUp()) {
+            hasNotedHeldUpWait = true;
+            cluster.trace()
+                    .addNote(
+                            Trace.TEST,
+                            () -> "holds up a handler that has its reply until a later await ends."
+                                    + " A node would not, so a timeout that follows may be caused by the kit");
+        }
         isCheckingInvariants = true;
         try {
             invariants.forEach((name, check) -> {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.kit;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.simulation.Trace;
@@ -13,7 +14,6 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Finds calls to the wall clock in the class file of an entity. Repeating a seed cannot reveal a coarse reading such as
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * that the class and its lambdas call.
  */
 final class WallClockCalls {
-    private static final Logger LOG = LoggerFactory.getLogger(WallClockCalls.class);
+    private static final Logger LOG = OneLineLogger.of(WallClockCalls.class);
     private static final Pattern WALL_CLOCK = Pattern.compile("java/time/\\w+\\.now\\((Ljava/time/ZoneId;)?\\).*"
             + "|java/time/Clock\\.system.*|java/lang/System\\.currentTimeMillis.*|java/util/Date\\.<init>\\(\\)V");
 

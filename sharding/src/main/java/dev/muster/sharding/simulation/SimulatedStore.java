@@ -128,20 +128,27 @@ public final class SimulatedStore {
         FaultInjector faults = cluster.faults();
         if (faults.strikes(InjectedFault.STORE_FAILURE, persistenceId)) {
             cluster.trace().addFault(participant, () -> access == Access.READ ? "a read fails" : "a write fails");
-            throw new IllegalStateException("injected fault: the store is unavailable");
+            throw injectedFailure("the store is unavailable");
         }
         if (access == Access.COMMIT && faults.strikes(InjectedFault.CRASH_BEFORE_COMMIT, persistenceId)) {
             cluster.crash(nodeIndexOf(persistenceId), participant, "before its write commits");
-            throw new IllegalStateException("injected fault: the writer has crashed");
+            throw injectedFailure("the writer has crashed");
         }
         T result = operation.apply(dataOf(persistenceId));
         if (access == Access.COMMIT && faults.strikes(InjectedFault.CRASH_AFTER_COMMIT, persistenceId)) {
             cluster.crash(nodeIndexOf(persistenceId), participant, "after its write has committed");
         } else if (access != Access.READ && faults.strikes(InjectedFault.UNKNOWN_WRITE_OUTCOME, persistenceId)) {
             cluster.trace().addFault(participant, () -> "the store reports a failure for a write that has committed");
-            throw new IllegalStateException("injected fault: the write timed out");
+            throw injectedFailure("the write timed out");
         }
         return result;
+    }
+
+    /** Has no stack trace, which would show only the kit and is logged for every fault of every seed. */
+    private static IllegalStateException injectedFailure(String reason) {
+        IllegalStateException failure = new IllegalStateException("injected fault: " + reason);
+        failure.setStackTrace(new StackTraceElement[0]);
+        return failure;
     }
 
     private void traceCommit(String persistenceId, Object payload) {

@@ -3,6 +3,7 @@ package dev.muster.sharding.simulation;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.delivery.DeliveryState;
 import dev.muster.sharding.entity.EntityTypeContext;
+import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.saga.SagaProgress;
 import dev.muster.sharding.saga.WorkflowState;
 import dev.muster.sharding.storage.StoredDeliveryState;
@@ -24,7 +25,7 @@ public final class StoredEntity {
 
     public StoredEntity(SimulatedStore store, EntityTypeContext typeContext, String id) {
         this.typeContext = typeContext;
-        this.id = id;
+        this.id = EntityName.requireValidId(id);
         this.data = store.dataOf(TypeStorage.persistenceIdOf(typeContext.typeName(), id));
     }
 

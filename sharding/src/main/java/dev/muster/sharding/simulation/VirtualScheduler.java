@@ -5,6 +5,7 @@ import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.SplittableRandom;
@@ -69,6 +70,9 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     private Runnable afterStep = () -> {};
     private volatile Thread thread = Thread.currentThread();
     private int depth;
+    /** The conditions that the recursive runs wait for, innermost first. */
+    private final Deque<BooleanSupplier> nestedWaits = new ArrayDeque<>();
+
     private boolean isAfterStep;
     /** Counts the resets, so that a future cannot run the loop of a later simulation. */
     private final AtomicLong generation = new AtomicLong();
@@ -188,7 +192,9 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
         long deadlineNanos = deadlineAfter(timeoutNanos);
         Object outerToken = threadToken;
         threadToken = new Object();
-        depth++;
+        if (++depth > 1) {
+            nestedWaits.push(isDone);
+        }
         try {
             do {
                 finishStep();
@@ -205,6 +211,8 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
         } finally {
             if (--depth == 0) {
                 progress.set(-progress.get());
+            } else {
+                nestedWaits.pop();
             }
             threadToken = outerToken;
         }
@@ -250,6 +258,11 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     /** Returns a positive number that changes with every task, or zero while the loop is not running. Thread safe. */
     public long progress() {
         return Math.max(0, progress.get());
+    }
+
+    /** Returns whether application code has its reply but cannot continue, because code that began later still waits. */
+    public boolean isAnyWaitHeldUp() {
+        return nestedWaits.size() > 1 && nestedWaits.stream().skip(1).anyMatch(BooleanSupplier::getAsBoolean);
     }
 
     long outerRunCount() {
