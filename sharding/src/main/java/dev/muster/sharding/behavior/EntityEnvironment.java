@@ -3,6 +3,7 @@ package dev.muster.sharding.behavior;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.request.ReplyTo;
 import java.time.Instant;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -46,5 +47,21 @@ public interface EntityEnvironment {
             @Nullable Throwable failure,
             BiConsumer<@Nullable Object, @Nullable Throwable> receiver) {
         receiver.accept(value, failure);
+    }
+
+    /**
+     * Reports that the entity's code has thrown or that the entity could not start, before it restarts. A node only
+     * logs this, but a test kit throws it.
+     *
+     * @param caller receives the failure as its reply; is one-way if nobody waits for one
+     */
+    default void onEntityFailed(Throwable cause, ReplyTo caller) {}
+
+    /**
+     * Returns whether an erasure, and a request that needs room in the outbox, wait for messages in flight. If not, the
+     * erasure proceeds and the request fails.
+     */
+    default boolean waitsForOutbox() {
+        return true;
     }
 }

@@ -6,10 +6,12 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.WriteBlockedException;
+import dev.muster.sharding.delivery.Reminders;
 import dev.muster.sharding.delivery.WakeupSchedule;
 import dev.muster.sharding.delivery.WakeupScheduleActor;
 import dev.muster.sharding.observation.TraceContext;
 import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.request.SettlementQueryKey;
 import dev.muster.sharding.storage.EntityStorage;
@@ -258,6 +260,21 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     /** Returns the entity's behavior, or null if it has no instance. Must be called between two inputs. */
     public @Nullable EntityBehavior currentBehavior() {
         return instance == null ? null : instance.behavior();
+    }
+
+    /**
+     * Returns when the next reminder of the current instance is due, or {@link WakeupSchedule#NEVER}. Must be called
+     * between two inputs.
+     */
+    public long nextReminderMillis() {
+        MessageRelay relay = instance == null ? null : instance.relayIfPresent();
+        Reminders reminders = relay == null ? null : relay.tracker().reminders();
+        return reminders == null ? WakeupSchedule.NEVER : reminders.nextAttemptMillis();
+    }
+
+    /** Forgets the entity's earlier failures, so that it restarts immediately after the next one. Thread safe. */
+    public void resetRestartBackoff() {
+        entities.restartTracker().reset(id);
     }
 
     DeliveryProgress deliveryProgress() {
@@ -728,6 +745,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
      * next request.
      */
     private Throwable onStartFailed(Throwable cause) {
+        entities.typeContext().environment().onEntityFailed(cause, ReplyTo.IGNORE);
         isProbing &= !hasQueuedInputRequiringActivation();
         if (isOnFailureStreak || cause instanceof NotOwner) {
             LOG.warn("{} could not start: [{}]", label(), cause.toString());

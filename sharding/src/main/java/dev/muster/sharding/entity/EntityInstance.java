@@ -295,6 +295,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
             LOG.warn("{} failed", activation.label(), failure);
         }
         failure = output.cause();
+        behavior.environment().onEntityFailed(failure, currentReplyTo());
         backOffFailedInput(failure);
         entities.counters().failures.increment();
         endObservation(Result.FAILED, failure);
@@ -378,7 +379,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
      * last request.
      */
     private ReplyTo finishCurrentInput() {
-        ReplyTo replyTo = currentInput instanceof RequestDelivery delivery ? delivery.replyTo() : ReplyTo.IGNORE;
+        ReplyTo replyTo = currentReplyTo();
         currentInput = null;
         if (relay != null) {
             relay.tracker().clearCurrentInput();
@@ -479,5 +480,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
             relay.reminders().startWrite(encoded.startAction());
         }
         activation.onWriteStarted();
+    }
+
+    private ReplyTo currentReplyTo() {
+        return currentInput instanceof RequestDelivery delivery ? delivery.replyTo() : ReplyTo.IGNORE;
     }
 }

@@ -56,7 +56,12 @@ final class InputRetry {
     /** Postpones an input whose write has to wait for stored messages. */
     void postponeForPendingMessages(WriteBlockedException blocked, MessageRelay relay) {
         if (input instanceof RequestDelivery delivery && delivery.isFromCaller()) {
-            activation.blockInBacklog(delivery, blocked);
+            if (behavior.environment().waitsForOutbox()) {
+                activation.blockInBacklog(delivery, blocked);
+            } else {
+                delivery.replyTo()
+                        .fail(ReplyStatus.NOT_OWNER, delivery.label() + " cannot do this yet: " + blocked.getMessage());
+            }
         } else if (input instanceof RequestDelivery message) {
             // Its sender retries, and sends nothing else to this entity until then.
             String text = message.label() + " cannot do this yet: " + blocked.getMessage();

@@ -60,7 +60,9 @@ final class WriteEncoder {
                             List.of(), () -> prepareDeliveryChanges(typeContext, instance, observation, isFromCaller));
         }
         DeliveryTracker tracker = instance.trackerIfPresent();
-        if (effect instanceof BehaviorOutput.Erase && tracker != null) {
+        if (effect instanceof BehaviorOutput.Erase
+                && tracker != null
+                && typeContext.environment().waitsForOutbox()) {
             tracker.requireErasable();
         }
         return null;

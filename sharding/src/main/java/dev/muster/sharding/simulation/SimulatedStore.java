@@ -54,6 +54,11 @@ public final class SimulatedStore {
         return Collections.unmodifiableSortedMap(byPersistenceId.subMap(typeName + "|", typeName + "}"));
     }
 
+    /** Removes all data. No node may be running. */
+    public void clear() {
+        byPersistenceId.clear();
+    }
+
     /** Adds an action that receives the persistence id of each commit to the journal. */
     public void addJournalListener(Consumer<String> listener) {
         journalListeners.add(listener);

@@ -136,6 +136,12 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
         nestedError = null;
     }
 
+    /** Makes the calling thread the one that runs the loop, and restarts the count that detects endless loops. */
+    void resumeOnCurrentThread() {
+        thread = Thread.currentThread();
+        tasksInBusySecond = 0;
+    }
+
     /** Sets the action that runs whenever the clock has advanced, before any task runs at the new time. */
     void setOnClockAdvanced(Runnable action) {
         onClockAdvanced = action;
