@@ -64,4 +64,7 @@ public interface EntityEnvironment {
     default boolean waitsForOutbox() {
         return true;
     }
+
+    /** Is called with a handler's effect before it is encoded. An exception fails the handler, and nothing is stored. */
+    default void checkEffect(BehaviorOutput effect) {}
 }

@@ -32,6 +32,7 @@ final class WriteEncoder {
             EntityStorage.Instance instance,
             ActiveObservation observation,
             boolean isFromCaller) {
+        typeContext.environment().checkEffect(effect);
         TypeProtocol protocol = typeContext.protocol();
         RolloutGuard rollout = typeContext.rollout();
         EntityBehavior behavior = instance.behavior();
