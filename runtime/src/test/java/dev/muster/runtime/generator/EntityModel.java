@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,9 @@ final class EntityModel {
 
     /** The attempts in the entity's ledger. */
     final List<Integer> marks = new ArrayList<>();
+
+    /** The attempt of each event that has ever been stored, by sequence number. */
+    final NavigableMap<Long, Integer> events = new TreeMap<>();
 
     final Map<String, Input> reminders = new TreeMap<>();
 

@@ -20,6 +20,7 @@ public final class GeneratedApplication {
     private final ActionGenerator random;
     private final Model model = new Model();
     private final WorkflowModel workflows;
+    private final ConsumerModel consumers;
     private final Node.Builder firstRelease;
     private final Node.Builder nextRelease;
 
@@ -28,8 +29,9 @@ public final class GeneratedApplication {
         SplittableRandom source = new SplittableRandom(~seed);
         features = Feature.select(source);
         random = new ActionGenerator(source.split(), features);
-        // Runs are generated while faults strike, so they must not draw from the numbers that decide the workload.
+        // These models draw numbers while faults strike. Separate sources keep the workload the same during shrinking.
         workflows = new WorkflowModel(model, new ActionGenerator(source.split(), random));
+        consumers = new ConsumerModel(model, new ActionGenerator(source.split(), random));
         firstRelease = release(false);
         nextRelease = release(true);
     }
@@ -63,7 +65,7 @@ public final class GeneratedApplication {
         });
         LogWatcher log = LogWatcher.install(model);
         try {
-            new Workload(app, model, workflows, store, random, nextRelease).run();
+            new Workload(app, model, workflows, consumers, store, random, nextRelease).run();
             model.throwIfViolated();
         } finally {
             log.uninstall();
@@ -85,6 +87,10 @@ public final class GeneratedApplication {
                 .entity(Stateful.class, () -> new Stateful(model, workflows), settings(true));
         if (random.has(Feature.WORKFLOWS)) {
             node.entity(Flow.class, () -> new Flow(workflows, isLater), settings(false));
+        }
+        if (random.has(Feature.CONSUMERS)) {
+            node.consumer("general", Journaled.class, consumers::consume);
+            node.consumer("forwarding", Journaled.class, consumers::forward);
         }
         if (random.has(Feature.SHORT_REPLY_RETENTION) || random.has(Feature.FULL_OUTBOX)) {
             // The limits of the outbox and the inbox are derived from the number of replies.

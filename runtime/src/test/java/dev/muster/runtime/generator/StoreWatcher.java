@@ -84,6 +84,7 @@ final class StoreWatcher {
                 Mark mark = (Mark) protocolOf(Journaled.class).decodeEvent(stored.event());
                 model.onCommit(model.attempt(mark.attempt()));
                 entity.marks.add(mark.attempt());
+                entity.events.put(entry.sequenceNr(), mark.attempt());
             }
         }
         for (StoredData.JournalEntry entry :

@@ -35,6 +35,7 @@ final class Workload {
     private final ApplicationKit app;
     private final Model model;
     private final WorkflowModel workflows;
+    private final ConsumerModel consumers;
     private final StoreWatcher store;
     private final ActionGenerator random;
     private final Node.Builder nextRelease;
@@ -47,12 +48,14 @@ final class Workload {
             ApplicationKit app,
             Model model,
             WorkflowModel workflows,
+            ConsumerModel consumers,
             StoreWatcher store,
             ActionGenerator random,
             Node.Builder nextRelease) {
         this.app = app;
         this.model = model;
         this.workflows = workflows;
+        this.consumers = consumers;
         this.store = store;
         this.random = random;
         this.nextRelease = nextRelease;
@@ -188,7 +191,7 @@ final class Workload {
         if (failure instanceof RequestRejected) {
             model.onRejection(input, message);
         } else if (failure instanceof NotOwner || failure instanceof Overloaded) {
-            model.countIf(failure instanceof Overloaded, RarePath.ASK_OVERLOADED);
+
             if (message.contains("its outbox has") || message.contains("its inbox has")) {
                 model.count(input.erases() ? RarePath.ASK_BLOCKED_BY_ERASURE : RarePath.ASK_BLOCKED_BY_FULL_OUTBOX);
             }
@@ -226,7 +229,7 @@ final class Workload {
             observe(flow.ask(Flow.undo("planned")), status -> {});
         } else if (random.sometimes(Feature.WORKFLOW_OPERATOR, 0.4)) {
             observe(flow.ask(Flow.retry()), status -> {});
-        } else if (random.sometimes(Feature.WORKFLOW_OPERATOR, 0.3) && !current.progress.isFinished()) {
+        } else if (random.sometimes(Feature.WORKFLOW_OPERATOR, 0.7) && !current.progress.isFinished()) {
             workflows.onSkipRequested(id);
             observe(
                     flow.ask(Flow.skip(current.progress.step())),
@@ -318,7 +321,7 @@ final class Workload {
                 app.advance(pause);
                 if (app.now().isAfter(deadline)) {
                     throw new AssertionError("All work must finish: " + model.unfinishedInputs() + " "
-                            + workflows.unfinishedRuns() + ", last active " + model.attempt(model.attemptCount() - 1));
+                            + workflows.unfinishedRuns() + " " + consumers.unconsumedEvents());
                 }
             } while (activity != model.attemptCount() || hasUnfinishedWork());
             app.settle();
@@ -327,7 +330,8 @@ final class Workload {
 
     private boolean hasUnfinishedWork() {
         return !model.unfinishedInputs().isEmpty()
-                || !workflows.unfinishedRuns().isEmpty();
+                || !workflows.unfinishedRuns().isEmpty()
+                || !consumers.unconsumedEvents().isEmpty();
     }
 
     /** Checks that a restart brings back exactly what has been committed. */
