@@ -106,6 +106,9 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
      */
     private boolean isProbing;
 
+    /** The number of erasures that were started. One that fails counts too, because it may have committed. */
+    private int erasureCount;
+
     private enum State {
         INACTIVE,
         /** The entity is being added to the list of remembered entities. */
@@ -517,6 +520,11 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
 
     void onErasureStarted() {
         state = State.ERASING;
+        erasureCount++;
+    }
+
+    int erasureCount() {
+        return erasureCount;
     }
 
     boolean isWriting() {

@@ -66,8 +66,8 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     private @Nullable MessageRelay relay;
 
     private @Nullable DeferredReplies deferredReplies;
-    /** Whether the entity's stored data has been erased. */
-    private boolean isErased;
+    /** The activation's count of erasures when this instance was created. */
+    private final int earlierErasures;
     /** Whether the latest input was an outbox message, a reply to one, or a reminder. These have their own backoff. */
     private boolean isHandlingStoredWork;
 
@@ -75,6 +75,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         this.entities = entities;
         this.activation = activation;
         this.storage = storage;
+        this.earlierErasures = activation.erasureCount();
         this.behavior = entities.typeContext().createBehavior(activation.entityId());
         behavior.handlers()
                 .attachTaggedReplyHandler(
@@ -123,8 +124,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         return activation;
     }
 
+    /** Returns whether this instance, or one that replaced it after a failure, has started to erase the entity. */
     boolean isErased() {
-        return isErased;
+        return activation.erasureCount() != earlierErasures;
     }
 
     boolean isHandlingStoredWork() {
@@ -199,9 +201,8 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         }
     }
 
-    /** Marks the instance as erased and replies to the request that erased it. */
+    /** Replies to the request that has erased the entity. */
     void onErased() {
-        isErased = true;
         performOutputs(behavior.onWriteCommitted());
     }
 
