@@ -308,7 +308,8 @@ public final class Outbox {
     List<FailedMessage> failedMessages() {
         return queuesByReceiver.values().stream()
                 .filter(queue -> queue.failures > 0)
-                .map(queue -> new FailedMessage(queue.messages.getFirst().number(), queue.failures, queue.retryAtNanos))
+                .map(queue -> new FailedMessage(
+                        queue.messages.getFirst().number(), queue.failures, queue.retryAtNanos, queue.probes))
                 .sorted(Comparator.comparingLong(FailedMessage::number))
                 .toList();
     }
@@ -331,6 +332,7 @@ public final class Outbox {
                 unscheduleQueue(queue);
                 queue.failures = failed.failures();
                 queue.retryAtNanos = failed.retryAtNanos();
+                queue.probes = failed.probes();
                 backingOffQueues.add(queue);
             }
         }
