@@ -37,7 +37,7 @@ public final class EntityKit<E extends Entity<E>> {
     private final KitHost<E> host;
 
     private EntityKit(Supplier<E> factory, String id, EntitySettings settings) {
-        host = new KitHost<>(factory, Entity::behavior, id, settings, message -> sent.add(new Sent(message)));
+        host = new KitHost<>(factory, id, settings, message -> sent.add(new Sent(message)));
     }
 
     /**
@@ -169,7 +169,7 @@ public final class EntityKit<E extends Entity<E>> {
      * sent to other entities so far, in order. Requests that it sent to itself are not included.
      */
     public List<Sent> sent() {
-        host.runPendingTasks();
+        host.processQueuedInputs();
         return List.copyOf(sent);
     }
 

@@ -2,6 +2,9 @@ package dev.muster.sharding.simulation;
 
 import com.typesafe.config.Config;
 import dev.muster.sharding.EntityType;
+import dev.muster.sharding.behavior.EntityEnvironment;
+import dev.muster.sharding.entity.OutboxSender;
+import dev.muster.sharding.routing.ShardedOutboxSender;
 import java.util.List;
 
 /** One release of the application that a {@link SimulatedCluster} runs. */
@@ -25,6 +28,26 @@ public interface SimulatedApplication {
 
     /** Returns whether the entities of a type always have a pipe open, so that this is no sign of unfinished work. */
     default boolean isAlwaysWaiting(String typeName) {
+        return false;
+    }
+
+    /** Returns the services that a node's entities use. */
+    default EntityEnvironment environment(SimulatedNode node) {
+        return node;
+    }
+
+    /** Returns the sender of a node's outbox messages. */
+    default OutboxSender outboxSender(SimulatedNode node) {
+        return new ShardedOutboxSender(node);
+    }
+
+    /** Handles a command to a shard's wake-up schedule in place of that schedule, or returns false. */
+    default boolean tryHandleWakeupCommand(Object message) {
+        return false;
+    }
+
+    /** Returns whether entities are passivated exactly at their idle time, instead of by the next periodic sweep. */
+    default boolean isPassivationExact() {
         return false;
     }
 }

@@ -46,7 +46,9 @@ public final class SimulatedCluster implements AutoCloseable {
 
     private final Map<SimulatedApplication, ProtocolTable> protocolTables = new HashMap<>();
     private final Queue<ForeignAction> foreignActions = new ConcurrentLinkedQueue<>();
-    private final Thread kitThread = Thread.currentThread();
+    /** The thread that runs the simulation, or null between two calls of {@link #runOnCurrentThread}. */
+    private volatile @Nullable Thread kitThread = Thread.currentThread();
+
     private SimulatedApplication application;
     private @Nullable SimulatedApplication nextRelease;
     private Runnable afterStep = () -> {};
@@ -274,9 +276,35 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     private void sweepShardsIfDue() {
-        if (scheduler.nanoTime() - lastSweepNanos >= SimulatedShard.MIN_SWEEP_INTERVAL.toNanos()) {
+        if (application.isPassivationExact()
+                || scheduler.nanoTime() - lastSweepNanos >= SimulatedShard.MIN_SWEEP_INTERVAL.toNanos()) {
             lastSweepNanos = scheduler.nanoTime();
             runningNodes().forEach(node -> node.startedShards().forEach(SimulatedShard::sweep));
+        }
+    }
+
+    /** Runs an action in a step of its own, without advancing the clock. Until then, it counts as in flight. */
+    public void submit(Runnable action) {
+        latencies.transmitUnordered(0, action);
+    }
+
+    /** Returns whether a message, a store operation or a submitted action is under way. */
+    public boolean isAnythingInFlight() {
+        return latencies.isAnythingInFlight();
+    }
+
+    /**
+     * Makes the caller the simulation's thread for the duration of an action. Afterward the simulation has no thread,
+     * so all work is set aside until the next call, which may come from another one.
+     */
+    public void runOnCurrentThread(Runnable action) {
+        Thread outer = scheduler.isRunning() ? kitThread : null;
+        kitThread = Thread.currentThread();
+        scheduler.resumeOnCurrentThread();
+        try {
+            action.run();
+        } finally {
+            kitThread = outer;
         }
     }
 
@@ -305,7 +333,7 @@ public final class SimulatedCluster implements AutoCloseable {
                 throw new AssertionError(foreign.description() + ". The kit runs on one thread, so that a seed can be"
                         + " repeated; use a test double that completes its stages without another thread");
             }
-            scheduler.runAfter(0, foreign.action());
+            submit(foreign.action());
         }
         afterStep.run();
     }

@@ -24,7 +24,6 @@ import dev.muster.sharding.request.AskRegistry;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.PendingAsk;
 import dev.muster.sharding.routing.EntityGateway;
-import dev.muster.sharding.routing.ShardedOutboxSender;
 import dev.muster.sharding.routing.ShardedRef;
 import dev.muster.sharding.storage.RebuildLimiter;
 import dev.muster.sharding.threads.EntityExecutor;
@@ -88,7 +87,8 @@ public final class SimulatedNode
                 : Set.of();
         List<EntityType<?>> types = application.entityTypes(this);
         ProtocolTable table = cluster.protocolTableOf(application, types);
-        OutboxSender outboxSender = new ShardedOutboxSender(this);
+        OutboxSender outboxSender = application.outboxSender(this);
+        EntityEnvironment environment = application.environment(this);
         ReplyRetention retention = ReplyRetentionReader.read(config);
         RebuildLimiter rebuildLimiter = new RebuildLimiter();
         EntityTypeAccess access = EntityTypeAccess.get();
@@ -102,7 +102,7 @@ public final class SimulatedNode
                             () -> access.newBehavior(type),
                             type.settings(),
                             protocols.messageLimit(),
-                            this,
+                            environment,
                             protocols.rollout(type.name()),
                             this,
                             outboxSender,
@@ -179,6 +179,11 @@ public final class SimulatedNode
         return Optional.ofNullable(gateways.get(typeName))
                 .map(SimulatedGateway::shardIfStarted)
                 .flatMap(shard -> shard.findActivation(entityId));
+    }
+
+    /** Returns this node's shard of an entity class, and starts it if necessary. */
+    public SimulatedShard shardOf(Class<?> type) {
+        return requireGateway(type).shard();
     }
 
     /** Returns a reference for code on this node that is not an entity. */

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
@@ -24,12 +25,14 @@ import org.jspecify.annotations.Nullable;
  * The entities of one type on one simulated node. Each type has one shard per node, which starts on first use. Not
  * thread safe.
  */
-final class SimulatedShard {
+public final class SimulatedShard {
     /** The shortest interval between two passivation sweeps, which is the interval on a real node. */
     static final Duration MIN_SWEEP_INTERVAL = Duration.ofMillis(250);
 
     /** Sweeping less often than a real node lets long stretches of virtual time pass quickly. */
     private static final int SWEEPS_PER_IDLE_TIME = 16;
+
+    private static final long NEVER = Long.MAX_VALUE;
 
     private final SimulatedNode node;
     private final EntityTypeContext typeContext;
@@ -62,7 +65,17 @@ final class SimulatedShard {
         host = null;
     }
 
-    void deliver(RequestDelivery delivery) {
+    /** Activates an entity without a request. The shard must have started. */
+    public void activate(String entityId) {
+        Objects.requireNonNull(host).activate(entityId);
+    }
+
+    /** Wakes an entity, as the wake-up schedule does. The shard must have started. */
+    public void wake(String entityId) {
+        Objects.requireNonNull(host).wake(entityId);
+    }
+
+    public void deliver(RequestDelivery delivery) {
         if (host == null || isHandingOff) {
             held.add(delivery);
         } else {
@@ -93,20 +106,41 @@ final class SimulatedShard {
     /** Updates the shard's coarse clock and evicts idle entities. */
     void sweep() {
         entities.tick(node.scheduler().nanoTime());
+        if (isPassivationExact()) { // A tick evicts only the entities that were idle at the tick before it.
+            entities.tick(node.scheduler().nanoTime());
+        }
     }
 
     /** Makes sure that the clock stops for a sweep soon, as long as there is an entity that could become idle. */
     void keepSweeping() {
         boolean canBecomeIdle = typeContext.settings().remember() != Remember.ENTITIES;
-        if (canBecomeIdle && !isSweepScheduled && !activations().isEmpty()) {
+        long delayNanos = !canBecomeIdle || isSweepScheduled || activations().isEmpty() ? NEVER : nanosUntilNextSweep();
+        if (delayNanos != NEVER) {
             isSweepScheduled = true;
-            long intervalNanos = TimeUnit.NANOSECONDS.convert(
-                    typeContext.settings().passivation().after().dividedBy(SWEEPS_PER_IDLE_TIME));
-            node.scheduler().runAfter(Math.max(MIN_SWEEP_INTERVAL.toNanos(), intervalNanos), () -> {
+            node.scheduler().runAfter(delayNanos, () -> {
                 isSweepScheduled = false;
                 keepSweeping();
             });
         }
+    }
+
+    private long nanosUntilNextSweep() {
+        long idleNanos = TimeUnit.NANOSECONDS.convert(
+                typeContext.settings().passivation().after());
+        if (!isPassivationExact()) {
+            return Math.max(MIN_SWEEP_INTERVAL.toNanos(), idleNanos / SWEEPS_PER_IDLE_TIME);
+        }
+        // An entity that cannot be evicted has to run before that changes, and then this is called again.
+        return activations().stream()
+                .filter(Activation::canPassivateEarly)
+                .mapToLong(activation -> idleNanos - (node.scheduler().nanoTime() - activation.lastUsedNanos()))
+                .map(remainingNanos -> remainingNanos > 0 ? remainingNanos : MIN_SWEEP_INTERVAL.toNanos())
+                .min()
+                .orElse(NEVER);
+    }
+
+    private boolean isPassivationExact() {
+        return node.cluster().application().isPassivationExact();
     }
 
     /** Takes the place of the production owner actor, without its part in locating and moving the shard. */
@@ -145,8 +179,14 @@ final class SimulatedShard {
                     .match(
                             ShardHost.AllPassivated.class,
                             passivated -> getContext().stop(getSelf()))
-                    .matchAny(storageActors::tryHandle)
+                    .matchAny(this::handleStorageMessage)
                     .build();
+        }
+
+        private void handleStorageMessage(Object message) {
+            if (!node.cluster().application().tryHandleWakeupCommand(message)) {
+                storageActors.tryHandle(message);
+            }
         }
     }
 }

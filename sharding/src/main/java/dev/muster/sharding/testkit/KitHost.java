@@ -1,477 +1,463 @@
 package dev.muster.sharding.testkit;
 
-import dev.muster.sharding.AskTimeout;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.Sent;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.BehaviorOutput;
-import dev.muster.sharding.behavior.DeferredReplies;
-import dev.muster.sharding.behavior.DeliveryTracker;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.EntityEnvironment;
-import dev.muster.sharding.behavior.PipeSink;
 import dev.muster.sharding.behavior.StuckWorkflows;
 import dev.muster.sharding.codec.CodecRoundTrip;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.codec.WireNames;
-import dev.muster.sharding.delivery.DeliveryRecord;
-import dev.muster.sharding.delivery.ReplyRetention;
-import dev.muster.sharding.delivery.RetryState;
+import dev.muster.sharding.entity.Activation;
+import dev.muster.sharding.entity.OutboxSender;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.IdempotencyKey;
-import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
-import dev.muster.sharding.storage.TypeStorage;
-import dev.muster.sharding.threads.EntityThreads;
+import dev.muster.sharding.simulation.FaultInjector;
+import dev.muster.sharding.simulation.SimulatedApplication;
+import dev.muster.sharding.simulation.SimulatedCluster;
+import dev.muster.sharding.simulation.SimulatedNode;
+import dev.muster.sharding.simulation.SimulatedShard;
+import dev.muster.sharding.simulation.VirtualScheduler;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hosts the entity of an {@link EntityKit}, in place of a cluster node. It runs the production {@link EntityBehavior}
- * and {@link DeliveryTracker} synchronously on the test's thread, against an in-memory {@link KitStore} and the virtual
- * time of a {@link KitScheduler}.
+ * Runs the entity of an {@link EntityKit} on a {@link SimulatedCluster} of one node, without latency or faults. The
+ * node runs the production code. This class drives it from the test's calls, and throws the entity's failures.
  *
- * <p>Inputs that would arrive asynchronously on a node, such as pipe results and the test's responses, are queued as
- * tasks and run by {@link #runPendingTasks}. Only {@link #enqueueTask} is thread safe.
+ * <p>The cluster is never closed, because a kit is not. It has no threads, so it is garbage collected with the kit.
+ * Not thread safe, but successive calls may come from different threads.
  */
-public final class KitHost<E extends Entity<E>> implements EntityEnvironment {
-    private final Supplier<E> factory;
-    private final Function<E, EntityBehavior> behaviorOf;
-    private final Consumer<KitMessage> onSent;
+public final class KitHost<E extends Entity<E>> {
+    /** The longest step in which the clock advances. The scheduler's nanosecond clock covers only 292 years. */
+    static final Duration MAX_STEP = Duration.ofDays(365);
+
+    /** Further failures within one call get the restart backoff, which ends a loop of failures and restarts. */
+    private static final int MAX_IMMEDIATE_RESTARTS = 16;
+
+    private final Class<E> type;
     private final String id;
     private final EntitySettings settings;
-    private final Class<?> type;
+    private final SimulatedCluster cluster;
+    private final VirtualScheduler scheduler;
     private final TypeProtocol protocol;
-    private final KitStore store;
-    private final DeliveryTracker deliveryTracker;
-    private final KitMessageRelay relay;
-    private final KitScheduler scheduler = new KitScheduler();
-    private final KitIdleTimer idleTimer;
-    /**
-     * Inputs that wait to be handled: pipe results, replies to outbox messages, and requests that the entity sent to
-     * itself.
-     */
-    private final Queue<Runnable> pendingTasks = new ConcurrentLinkedQueue<>();
+    private final StubbedEntities otherEntities;
+    private final ExactWakeups wakeups;
+    private final KitStoreView store;
+    /** The responses and repeated asks that wait for a call that processes them. */
+    private final Queue<Runnable> queuedInputs = new ConcurrentLinkedQueue<>();
 
-    /** This registry belongs to the simulated node, so it survives passivation but not a restart. */
-    private StuckWorkflows stuckWorkflows = new StuckWorkflows();
+    private final Set<TestAsk> deferredAsks = new LinkedHashSet<>();
+    private boolean isProcessingQueue;
+    /** The first failure that has not been thrown yet. */
+    private @Nullable EntityException failure;
 
-    private EntityBehavior behavior;
-    private boolean isActive;
-    /** The requests whose replies the current instance has deferred. */
-    private DeferredReplies deferredReplies;
-    /** The number of times that the entity has been erased. Pipe results from an earlier generation are dropped. */
-    private int generation;
-    /** The test's thread while it runs a blocking call, and otherwise null. */
-    private volatile @Nullable Thread blockingCallThread;
+    private int failuresInCall;
 
     /**
      * Creates and activates the entity.
      *
-     * @param behaviorOf returns the behavior of an entity instance, which is accessible only from the API package
      * @param onSent receives each request that the entity sends to another entity, possibly before this constructor
      *     returns
      */
-    public KitHost(
-            Supplier<E> factory,
-            Function<E, EntityBehavior> behaviorOf,
-            String id,
-            EntitySettings settings,
-            Consumer<KitMessage> onSent) {
-        this.factory = factory;
-        this.behaviorOf = behaviorOf;
-        this.onSent = onSent;
+    @SuppressWarnings("unchecked") // An instance of E has the class of E.
+    public KitHost(Supplier<E> factory, String id, EntitySettings settings, Consumer<KitMessage> onSent) {
+        E first = factory.get();
+        this.type = (Class<E>) first.getClass();
         this.id = id;
         this.settings = settings;
-        E firstInstance = factory.get();
-        this.type = firstInstance.getClass();
-        this.behavior = behaviorOf.apply(firstInstance);
-        this.protocol = new TypeProtocol(firstInstance.getClass(), behavior.handledRequestTypes(), behavior.upcasts());
-        this.store = new KitStore(protocol);
-        this.deliveryTracker = new DeliveryTracker(protocol, ReplyRetention.DEFAULT, 1);
-        this.relay = new KitMessageRelay(protocol, scheduler, deliveryTracker, this);
-        this.idleTimer =
-                new KitIdleTimer(scheduler, settings, () -> behavior.hasPendingPipes(), this::passivateIdleEntity);
-        this.deferredReplies = activateInstance();
+        this.otherEntities = new StubbedEntities(onSent, queuedInputs::add, settings.askTimeout());
+        this.wakeups = new ExactWakeups();
+        Queue<E> unused = new ArrayDeque<>(List.of(first));
+        AtomicBoolean hasStarted = new AtomicBoolean();
+        // The first instance serves to inspect the protocol and is then activated, so the factory runs once for both.
+        Supplier<E> instances = () -> hasStarted.get() ? Objects.requireNonNullElseGet(unused.poll(), factory) : first;
+        EntityType<E> entityType = new EntityType<>(type, instances, settings);
+        this.cluster = new SimulatedCluster(
+                new Application(entityType),
+                0,
+                new FaultInjector(0, strike -> false),
+                new SimulatedCluster.Options(1, true, true));
+        this.scheduler = cluster.scheduler();
+        this.protocol = cluster.testNode().typeContextOf(type).protocol();
+        this.store = new KitStoreView(cluster, cluster.testNode().typeContextOf(type), id);
+        hasStarted.set(true);
+        cluster.setAfterStep(this::afterStep);
+        cluster.runOnCurrentThread(this::activate);
     }
 
     /** Like {@link #ask}, for a request with an idempotency key. */
     public List<Object> askOnce(
             String key, Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
         protocol.requireIdempotencySupport();
-        return handleTestAsk(
-                request, new IdempotencyKey(key, scheduler.now().toEpochMilli()), new KitPendingAsk(onComplete));
+        return ask(request, new IdempotencyKey(key, now().toEpochMilli()), onComplete);
     }
 
     /**
-     * Handles a request from the test and returns the events that it wrote.
+     * Delivers a request from the test and returns the events that it wrote.
      *
-     * @param onComplete receives the reply or the failure, now or later; it must ignore every call after the first
+     * @param onComplete receives the reply or the failure, now or later
      */
     public List<Object> ask(Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
-        return handleTestAsk(request, null, new KitPendingAsk(onComplete));
+        return ask(request, null, onComplete);
     }
 
-    private List<Object> handleTestAsk(Request<E, ?> request, @Nullable IdempotencyKey key, KitPendingAsk pendingAsk) {
-        advance(Duration.ZERO);
-        requireNotOverloaded();
-        List<Object> written = handleRequest(
-                createDelivery(CodecRoundTrip.roundTripRequest(protocol, request), key, pendingAsk::complete), true);
-        runPendingTasks();
-        if (!pendingAsk.isCompleted()) {
-            scheduler.scheduleOnce(
-                    pendingAsk,
-                    settings.askTimeout(),
-                    () -> pendingAsk.complete(null, createDeferredReplyTimeout(request)));
-        }
-        return written;
-    }
-
-    static AskTimeout createAskTimeout(String entity, String request, Duration timeout, String progress) {
-        return new AskTimeout(new AskTimeout.Circumstances(entity, request, timeout, "of the kit", null, progress));
-    }
-
-    private AskTimeout createDeferredReplyTimeout(Request<E, ?> request) {
-        return createAskTimeout(
-                protocol.name() + " [" + id + "]",
-                WireNames.displayName(request.getClass()),
-                settings.askTimeout(),
-                "the entity deferred its reply");
-    }
-
-    private RequestDelivery createDelivery(
-            Object request,
+    private List<Object> ask(
+            Request<E, ?> request,
             @Nullable IdempotencyKey key,
             BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
-        KitReplyTo replyTo = new KitReplyTo(
-                protocol,
-                request.getClass(),
-                onComplete,
-                redelivery -> pendingTasks.add(() -> handleRequest(redelivery, false)));
-        return new RequestDelivery(protocol.name(), id, request, replyTo, key);
-    }
-
-    /**
-     * Runs the handler of a request, unless it has a stored reply, and sends or defers the reply. Returns the events
-     * that were written.
-     */
-    private List<Object> handleRequest(RequestDelivery delivery, boolean isFromCaller) {
-        ensureActive();
-        Object request = delivery.request();
-        if (deliveryTracker.tryAnswerWithoutHandler(
-                delivery, request, scheduler.now().toEpochMilli())) {
-            return List.of();
-        }
-        KitOutputHandler result;
+        advance(Duration.ZERO);
+        Object received = CodecRoundTrip.roundTripRequest(protocol, request);
+        long sequenceNrBefore = store.highestSequenceNr();
+        List<Object> written = new ArrayList<>();
+        TestAsk ask = new TestAsk(this, protocol, id, received, key, (reply, error) -> {
+            // The reply follows the request's own write directly, unless another handler sends it.
+            if (findActivation().map(Activation::currentRequest).equals(Optional.of(received.getClass()))) {
+                written.addAll(store.eventsAfter(sequenceNrBefore));
+            }
+            onComplete.accept(reply, error);
+        });
         try {
-            result = applyOutputs(
-                    deliveryTracker.hasCurrentInput() ? behavior.receiveIdempotent(request) : behavior.receive(request),
-                    isFromCaller);
-        } finally {
-            deliveryTracker.clearCurrentInput();
+            process(() -> {
+                deliver(ask.delivery());
+                settle();
+            });
+        } catch (EntityException failed) {
+            ask.abandon();
+            throw failed;
         }
-        if (result.deferredReplies != null) {
-            deferredReplies.add(result.deferredReplies, delivery, request.getClass());
-        } else if (result.rejection != null) {
-            delivery.replyTo().fail(ReplyStatus.REJECTED, result.rejection);
-        } else {
-            delivery.replyTo().reply(request.getClass(), result.reply);
+        ask.throwIfNotHandled();
+        if (!ask.isFinished()) {
+            deferredAsks.add(ask);
+            scheduler.runAfter(settings.askTimeout().toNanos(), () -> {
+                deferredAsks.remove(ask);
+                ask.failWithTimeout(settings.askTimeout());
+            });
         }
-        return result.writtenEvents;
+        return List.copyOf(written);
     }
 
-    /**
-     * Returns the sink for a new pipe, which queues the pipe's result as a task. Blocking work runs directly on the
-     * test's thread.
-     */
-    PipeSink openPipe() {
-        int generationAtStart = generation;
-        return new PipeSink() {
-            @Override
-            public void accept(Supplier<Object> request) {
-                enqueueTask(() -> {
-                    if (generationAtStart == generation && isActive) {
-                        applyOutputs(behavior.receivePiped(request));
-                    }
-                });
+    /** Processes queued responses and pipe results. */
+    public void processQueuedInputs() {
+        process(this::settle);
+    }
+
+    /** Advances virtual time. If a handler fails, the clock stops at that moment. */
+    public void advance(Duration duration) {
+        Instant end = now().plus(duration);
+        process(() -> {
+            do {
+                skipEventlessYears(end);
+                Duration remaining = Duration.between(now(), end);
+                scheduler.runUntil(
+                        () -> failure != null && !cluster.isAnythingInFlight(),
+                        TimeUnit.NANOSECONDS.convert(remaining.compareTo(MAX_STEP) < 0 ? remaining : MAX_STEP));
+            } while (failure == null && now().isBefore(end));
+            if (duration.isNegative()) {
+                scheduler.setWallClock(end);
             }
+        });
+    }
 
-            @Override
-            public Runnable runBlocking(Runnable work) {
-                blockingCallThread = Thread.currentThread();
-                try {
-                    work.run();
-                } finally {
-                    blockingCallThread = null;
-                }
-                return () -> {};
+    /** Moves only the wall clock while nothing but a distant reminder can happen. */
+    private void skipEventlessYears(Instant end) {
+        if (Duration.between(now(), end).compareTo(MAX_STEP) > 0) {
+            settle();
+            Instant wakeup = Instant.ofEpochMilli(nextWakeupMillis());
+            boolean isIdle = findActivation()
+                    .filter(active -> scheduler.nanoTime() - active.lastUsedNanos() < MAX_STEP.toNanos())
+                    .isEmpty();
+            if (isIdle && failure == null && wakeup.isAfter(now())) {
+                scheduler.setWallClock(wakeup.isBefore(end) ? wakeup : end);
             }
-
-            @Override
-            public boolean isInstanceStopped() {
-                return false;
-            }
-        };
-    }
-
-    /**
-     * Rejects an {@code await} from the entity's code. That code runs on the test's thread, so the reply could never
-     * arrive.
-     */
-    void checkAwaitAllowed(EntityBehavior sender, Class<?> targetType, String targetId) {
-        boolean isInHandler = sender.sideEffects().isRunBy(Thread.currentThread());
-        if (isInHandler && isEntityUnderTest(targetType, targetId)) {
-            throw EntityThreads.selfWaitError(protocol.name() + " [" + id + "]");
-        }
-        if (isInHandler || Thread.currentThread().equals(blockingCallThread)) {
-            throw new IllegalStateException(
-                    "await would never return in an EntityKit, because the entity runs on the"
-                            + " test's thread. Use pipe(entity(...).ask(...), ...) and answer through sent(), or test with a Node");
         }
     }
 
-    void onErased() {
-        generation++;
-    }
-
-    void resetIdleTimer() {
-        idleTimer.reset();
-    }
-
-    private void requireNotOverloaded() {
-        String overloadReason = behavior.overloadReason();
-        if (overloadReason != null) {
-            throw new Overloaded(overloadReason);
-        }
-    }
-
-    /** Simulates a restart of the node: passivates the entity, sets the virtual time, and recovers the entity. */
+    /** Passivates the entity, and restarts its node at another time. */
     public void restartAt(Instant now) {
-        passivate();
-        scheduler.resetTo(now);
-        stuckWorkflows = new StuckWorkflows();
-        discardTasksAndRestart();
+        cluster.runOnCurrentThread(() -> {
+            findBehavior().ifPresent(this::passivate);
+            restartNode(() -> scheduler.setWallClock(now));
+        });
+    }
+
+    /** Calls {@code onPassivate} directly, because a passivation through the mailbox would handle queued inputs. */
+    private void passivate(EntityBehavior behavior) {
+        for (BehaviorOutput output : behavior.passivate()) {
+            if (output instanceof BehaviorOutput.Send send) {
+                send.message().run();
+            } else if (output instanceof BehaviorOutput.Fail fail) {
+                restartNode(() -> {});
+                throw toEntityException(fail.cause());
+            }
+        }
+        if (protocol.isEventSourced()) { // A node would only log that it cannot store a snapshot.
+            protocol.decodeState(protocol.encodeState(behavior.state()));
+        }
     }
 
     /** Replaces the stored data with events of an earlier release, and recovers the entity from them. */
     public void restartFromEvents(List<Object> events) {
-        store.replaceWithEvents(events);
-        deliveryTracker.clear();
-        discardTasksAndRestart();
+        Runnable replacement = store.prepareEvents(events);
+        cluster.runOnCurrentThread(() -> restartNode(replacement));
     }
 
     /** Replaces the stored data with a state of an earlier release, and recovers the entity from it. */
     public void restartFromState(Object state) {
-        store.replaceWithState(state);
-        deliveryTracker.clear();
-        discardTasksAndRestart();
+        Runnable replacement = store.prepareState(state);
+        cluster.runOnCurrentThread(() -> restartNode(replacement));
     }
 
-    @Override
+    private void restartNode(Runnable whileDown) {
+        cluster.restartAll();
+        whileDown.run();
+        scheduler.runUntil(() -> !cluster.runningNodes().isEmpty() && !cluster.isAnythingInFlight(), 0);
+        wakeups.clear();
+        deferredAsks.forEach(TestAsk::resend);
+        activate();
+    }
+
+    /** Throws only if the entity cannot start. The failure of a later input is kept for a call that processes inputs. */
+    private void activate() {
+        failuresInCall = 0;
+        SimulatedShard shard = node().shardOf(type);
+        settle();
+        shard.activate(id);
+        settle();
+        if (findBehavior().isEmpty()) {
+            throwFailure();
+        }
+    }
+
     public Instant now() {
         return scheduler.now();
     }
 
-    @Override
-    public StuckWorkflows stuckWorkflows() {
-        return stuckWorkflows;
-    }
-
     public String persistenceId() {
-        return TypeStorage.persistenceIdOf(protocol.name(), id);
+        return store.persistenceId();
     }
 
     public Object state() {
-        return behavior.state();
+        return findBehavior().map(EntityBehavior::state).orElseGet(store::state);
     }
 
     public List<Object> events() {
         return store.events();
     }
 
-    public void advance(Duration duration) {
-        runPendingTasks();
-        scheduler.advance(duration);
-    }
-
-    private void passivate() {
-        if (isActive) {
-            applyOutputs(behavior.passivate());
-            if (protocol.isEventSourced()) {
-                protocol.decodeState(protocol.encodeState(behavior.state()));
-            }
-            isActive = false;
+    /** Runs the simulation on the caller's thread, with the queued inputs, and throws the first failure. */
+    private void process(Runnable run) {
+        throwFailure();
+        failuresInCall = 0;
+        isProcessingQueue = true;
+        try {
+            cluster.runOnCurrentThread(run);
+        } finally {
+            isProcessingQueue = false;
         }
+        throwFailure();
     }
 
-    /** Passivates the entity. Requests with a deferred reply are redelivered, which reactivates it. */
-    private void passivateIdleEntity() {
-        passivate();
-        deferredReplies.close();
-        runPendingTasks();
+    /** Runs until no message or store operation is in flight, without advancing the clock. */
+    private void settle() {
+        scheduler.runUntil(() -> !cluster.isAnythingInFlight(), 0);
     }
 
-    void onTimerFired(Object request) {
-        idleTimer.reset();
-        applyOutputs(behavior.receive(request));
-        runPendingTasks();
-    }
-
-    public void runPendingTasks() {
-        for (Runnable next = pendingTasks.poll(); next != null; next = pendingTasks.poll()) {
-            next.run();
+    private void afterStep() {
+        while (isProcessingQueue && failure == null && !queuedInputs.isEmpty()) {
+            cluster.submit(queuedInputs.remove());
         }
-    }
-
-    @Override
-    public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> targetType, String targetId, EntityBehavior sender) {
-        return new KitEntityRef<>(targetType, EntityName.requireValidId(targetId), settings.askTimeout(), sender, this);
-    }
-
-    @Override
-    public Object currentThread() {
-        return Thread.currentThread();
-    }
-
-    KitMessageRelay relay() {
-        return relay;
-    }
-
-    boolean isEntityUnderTest(Class<?> targetType, String targetId) {
-        return targetType == type && targetId.equals(id);
-    }
-
-    /** Routes an outgoing request to the entity itself if it is the receiver, and otherwise to the test. */
-    void deliver(KitMessage request) {
-        if (isEntityUnderTest(request.type(), request.id())) {
-            enqueueTask(() -> handleSelfMessage(request));
-        } else {
-            onSent.accept(request);
+        if (!cluster.isAnythingInFlight() && !cluster.runningNodes().isEmpty()) {
+            wakeups.setTimer(
+                    scheduler, nextWakeupMillis(), () -> node().shardOf(type).wake(id));
         }
-    }
-
-    /** Queues a task for the next call of {@link #runPendingTasks}. Thread safe. */
-    void enqueueTask(Runnable action) {
-        pendingTasks.add(action);
     }
 
     /**
-     * Activates the entity if needed, passes an input to its behavior, applies the outputs, and runs the pending tasks.
+     * While a message is unanswered, an entity asks to be woken every few seconds in case its node crashes. Those
+     * wake-ups do nothing here, and would make it slow to advance by weeks.
      */
-    void activateAndRun(Function<EntityBehavior, List<BehaviorOutput>> input) {
-        ensureActive();
-        try {
-            applyOutputs(input.apply(behavior));
-        } finally {
-            deliveryTracker.clearCurrentInput();
-        }
-        runPendingTasks();
+    private long nextWakeupMillis() {
+        return findActivation()
+                .filter(active -> active.currentBehavior() != null && otherEntities.hasUnansweredOutboxMessages())
+                .map(Activation::nextReminderMillis)
+                .orElse(wakeups.requestedMillis());
     }
 
-    private void ensureActive() {
-        if (!isActive) {
-            restartInstance();
-        }
-        idleTimer.reset();
+    void deliver(RequestDelivery delivery) {
+        node().shardOf(type).deliver(delivery);
     }
 
-    private void handleSelfMessage(KitMessage message) {
-        try {
-            requireNotOverloaded();
-            handleRequest(
-                    message.kind() == Sent.Kind.ASK
-                            ? createDelivery(message.request(), null, message::complete)
-                            : new RequestDelivery(protocol.name(), id, message.request(), ReplyTo.IGNORE),
-                    false);
-        } catch (EntityException failed) {
-            message.complete(null, failed);
-            if (message.kind() == Sent.Kind.TELL) {
-                throw failed;
-            }
+    void enqueue(Runnable input) {
+        queuedInputs.add(input);
+    }
+
+    /** Keeps a failure to throw it from the test's call, unless there is an earlier one. */
+    void recordFailure(Throwable cause) {
+        if (failure == null) {
+            failure = toEntityException(cause);
         }
     }
 
-    private void discardTasksAndRestart() {
-        pendingTasks.clear();
-        restartInstance();
-    }
-
-    private void restartInstance() {
-        isActive = false;
-        scheduler.cancelAllExceptAskTimeouts();
-        deferredReplies.close();
-        DeliveryRecord deliveryState = deliveryTracker.snapshot();
-        RetryState retries = deliveryTracker.retryState();
-        deliveryTracker.clear();
-        deliveryTracker.restore(deliveryState);
-        // Drop the outbox's retry state, so that unanswered messages are resent immediately, as after a crash.
-        if (retries != null) {
-            deliveryTracker.restoreRetryState(new RetryState(List.of(), List.of(), retries.postponedReminders()));
+    private void throwFailure() {
+        EntityException thrown = failure;
+        failure = null;
+        if (thrown != null) {
+            throw thrown;
         }
-        behavior = behaviorOf.apply(factory.get());
-        deferredReplies = activateInstance();
-    }
-
-    private DeferredReplies activateInstance() {
-        behavior.open(id, this);
-        behavior.handlers().attachTaggedReplyHandler(protocol, deliveryTracker::reminders);
-        store.replayInto(behavior);
-        idleTimer.reset();
-        KitOutputHandler result = new KitOutputHandler(this, behavior, store, deliveryTracker, scheduler)
-                .applyOutputs(behavior.activate());
-        if (result.failure != null) {
-            throw toEntityException(result.failure);
-        }
-        isActive = true;
-        relay.sendOutboxAndScheduleReminder();
-        return new DeferredReplies(behavior);
-    }
-
-    private KitOutputHandler applyOutputs(List<BehaviorOutput> outputs) {
-        return applyOutputs(outputs, false);
-    }
-
-    private KitOutputHandler applyOutputs(List<BehaviorOutput> outputs, boolean isFromCaller) {
-        KitOutputHandler result = new KitOutputHandler(this, behavior, store, deliveryTracker, scheduler);
-        result.isFromCaller = isFromCaller;
-        result.applyOutputs(outputs);
-        // A node would queue the request, but here only the test can drain the outbox, so fail immediately.
-        if (result.blockedReason != null) {
-            deferredReplies.returnUnsentReplies();
-            throw new NotOwner(protocol.name() + " [" + id + "] cannot do this yet: " + result.blockedReason);
-        }
-        if (result.failure != null) {
-            discardTasksAndRestart();
-            throw toEntityException(result.failure);
-        }
-        if (result.isErased) {
-            restartInstance();
-        } else if (result.hasWritten) {
-            relay.sendOutboxAndScheduleReminder();
-        }
-        return result;
     }
 
     private EntityException toEntityException(Throwable cause) {
         return cause instanceof UnserializableMessage unserializable
                 ? unserializable
                 : new EntityFailed(protocol.name() + " [" + id + "] failed: " + cause, cause);
+    }
+
+    private SimulatedNode node() {
+        return cluster.runningNodes().get(0);
+    }
+
+    private Optional<Activation> findActivation() {
+        return node().findActivation(protocol.name(), id);
+    }
+
+    private Optional<EntityBehavior> findBehavior() {
+        return findActivation().map(Activation::currentBehavior);
+    }
+
+    /** The application that consists of the entity's type. */
+    private final class Application implements SimulatedApplication {
+        private static final String MESSAGE_LIMIT = "muster.largest-message";
+
+        private final EntityType<E> entityType;
+        private final Config config = loadConfig();
+
+        Application(EntityType<E> entityType) {
+            this.entityType = entityType;
+        }
+
+        /** Returns the defaults with the application's message limit, which is the only setting that applies. */
+        private static Config loadConfig() {
+            Config defaults = ConfigFactory.defaultReference(KitHost.class.getClassLoader());
+            try {
+                return defaults.withValue(MESSAGE_LIMIT, ConfigFactory.load().getValue(MESSAGE_LIMIT));
+            } catch (ConfigException unresolved) { // It may need environment variables that only a deployment sets.
+                return defaults;
+            }
+        }
+
+        @Override
+        public Config config() {
+            return config;
+        }
+
+        @Override
+        public List<EntityType<?>> entityTypes(SimulatedNode node) {
+            return List.of(entityType);
+        }
+
+        @Override
+        public EntityEnvironment environment(SimulatedNode node) {
+            return new Environment(node);
+        }
+
+        @Override
+        public OutboxSender outboxSender(SimulatedNode node) {
+            return otherEntities.outboxSender(
+                    new EntityName(entityType.name(), id), SimulatedApplication.super.outboxSender(node));
+        }
+
+        @Override
+        public boolean tryHandleWakeupCommand(Object message) {
+            return wakeups.tryHandle(message);
+        }
+
+        @Override
+        public boolean isPassivationExact() {
+            return true;
+        }
+    }
+
+    /** The services of the node, except that other entities are stubs and failures reach the test. */
+    private final class Environment implements EntityEnvironment {
+        private final SimulatedNode node;
+
+        Environment(SimulatedNode node) {
+            this.node = node;
+        }
+
+        @Override
+        public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> target, String targetId, EntityBehavior sender) {
+            return target.equals(type) && targetId.equals(id)
+                    ? node.entityRef(target, targetId, sender)
+                    : new StubbedRef<>(target, EntityName.requireValidId(targetId), sender, otherEntities, cluster);
+        }
+
+        @Override
+        public Instant now() {
+            return node.now();
+        }
+
+        @Override
+        public StuckWorkflows stuckWorkflows() {
+            return node.stuckWorkflows();
+        }
+
+        @Override
+        public Object currentThread() {
+            return node.currentThread();
+        }
+
+        @Override
+        public void onEntityFailed(Throwable cause, ReplyTo caller) {
+            if (caller.isOneWay() || caller instanceof TestAsk) { // Otherwise the entity asked itself, and handles it.
+                recordFailure(cause);
+            }
+            if (++failuresInCall <= MAX_IMMEDIATE_RESTARTS) {
+                findActivation().ifPresent(Activation::resetRestartBackoff);
+            }
+        }
+
+        /** Fails a write that cannot be read back, which a node would notice only when the entity recovers. */
+        @Override
+        public void checkEffect(BehaviorOutput effect) {
+            if (effect instanceof BehaviorOutput.Persist persist) {
+                persist.events().forEach(event -> protocol.decodeEvent(protocol.encodeEvent(event)));
+            } else if (effect instanceof BehaviorOutput.Save save) {
+                protocol.decodeState(protocol.encodeState(save.state()));
+            }
+        }
+
+        @Override
+        public boolean waitsForOutbox() {
+            return false;
+        }
     }
 }

@@ -1,6 +1,6 @@
 package dev.muster.sharding.testkit;
 
-import dev.muster.sharding.EntityException;
+import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.Sent;
 import dev.muster.sharding.Sent.Kind;
 import java.time.Duration;
@@ -44,20 +44,16 @@ public final class KitMessage {
         return replyFuture;
     }
 
-    void complete(@Nullable Object value, @Nullable EntityException failure) {
-        if (failure == null) {
-            replyFuture.complete(value);
-        } else {
-            replyFuture.completeExceptionally(failure);
-        }
-    }
-
     /** Fails the reply with an {@code AskTimeout}, unless it has already completed. */
     void failWithTimeout(Duration timeout) {
-        replyFuture.completeExceptionally(KitHost.createAskTimeout(
+        replyFuture.completeExceptionally(createAskTimeout(
                 type.getSimpleName() + " [" + id + "]",
                 request.getClass().getSimpleName(),
                 timeout,
                 "the test did not respond to this request"));
+    }
+
+    static AskTimeout createAskTimeout(String entity, String request, Duration timeout, String progress) {
+        return new AskTimeout(new AskTimeout.Circumstances(entity, request, timeout, "of the kit", null, progress));
     }
 }

@@ -1,27 +1,26 @@
 package dev.muster.sharding.testkit;
 
 import dev.muster.sharding.Entity;
-import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.Sent.Kind;
+import dev.muster.sharding.Sent;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.OutboxTarget;
+import dev.muster.sharding.codec.CodecRoundTrip;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 
-/**
- * The {@link EntityRef} that an entity in an {@link EntityKit} gets for itself and for other entities. It passes each
- * request to the kit instead of to a cluster.
- */
-record KitEntityRef<E extends Entity<E>>(
-        Class<E> type, String id, Duration askTimeout, EntityBehavior sender, KitHost<?> host)
+/** A reference to one of the {@link StubbedEntities}, which passes each request to the test. */
+record StubbedRef<E extends Entity<E>>(
+        Class<E> type, String id, EntityBehavior sender, StubbedEntities receivers, SimulatedCluster cluster)
         implements EntityRef<E>, OutboxTarget {
 
     @Override
@@ -32,24 +31,28 @@ record KitEntityRef<E extends Entity<E>>(
     @Override
     public EncodedValue encodeRequest(Object request) {
         TypeProtocol.requireInboxSupport(type);
-        return host.relay().encodeForStorage(type, id, request);
+        return receivers.encodeForOutbox(type, request);
     }
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request) {
-        return ask(request, askTimeout);
+        return ask(request, receivers.askTimeout());
     }
 
     @Override
     // The reply has the type R that the request declares, and is null only for Void.
     @SuppressWarnings({"unchecked", "NullAway"})
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
-        return send(request, Kind.ASK, timeout).replyFuture().thenApply(answer -> (R) answer);
+        return send(request, Sent.Kind.ASK, timeout).replyFuture().thenApply(answer -> (R) answer);
     }
 
     @Override
     public <R> R await(Request<E, R> request) {
-        host.checkAwaitAllowed(sender, type, id);
+        if (cluster.isKitThread()) {
+            throw new IllegalStateException(
+                    "await would never return in an EntityKit, because the entity runs on the"
+                            + " test's thread. Use pipe(entity(...).ask(...), ...) and answer through sent(), or test with a Node");
+        }
         return EntityRef.super.await(request);
     }
 
@@ -59,29 +62,35 @@ record KitEntityRef<E extends Entity<E>>(
         return new OnceRef<>() {
             @Override
             public <R> CompletionStage<R> ask(Request<E, R> request) {
-                return KitEntityRef.this.ask(request);
+                return StubbedRef.this.ask(request);
             }
 
             @Override
             public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
-                return KitEntityRef.this.ask(request, timeout);
+                return StubbedRef.this.ask(request, timeout);
             }
 
             @Override
             public <R> R await(Request<E, R> request) {
-                return KitEntityRef.this.await(request);
+                return StubbedRef.this.await(request);
             }
         };
     }
 
     @Override
     public void tell(Request<E, ?> request) {
-        send(request, Kind.TELL, askTimeout);
+        send(request, Sent.Kind.TELL, Duration.ZERO);
     }
 
-    private KitMessage send(Request<E, ?> request, Kind kind, Duration timeout) {
-        KitMessage message = new KitMessage(type, id, host.relay().encodeAndDecode(type, id, request), kind);
-        Runnable send = () -> host.relay().send(message, timeout);
+    private KitMessage send(Request<E, ?> request, Sent.Kind kind, Duration timeout) {
+        KitMessage message = new KitMessage(type, id, CodecRoundTrip.roundTripRequest(type, request), kind);
+        Runnable send = () -> cluster.runOnKitThread("sent a request", () -> {
+            receivers.receive(message);
+            if (kind == Sent.Kind.ASK) {
+                cluster.scheduler()
+                        .runAfter(TimeUnit.NANOSECONDS.convert(timeout), () -> message.failWithTimeout(timeout));
+            }
+        });
         if (!sender.tryDeferSend(send)) {
             send.run();
         }

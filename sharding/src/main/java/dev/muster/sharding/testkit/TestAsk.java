@@ -1,0 +1,144 @@
+package dev.muster.sharding.testkit;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.codec.CodecRoundTrip;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.codec.WireNames;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.request.ReplyStatus;
+import dev.muster.sharding.request.ReplyTo;
+import dev.muster.sharding.request.RequestDelivery;
+import java.time.Duration;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An ask from the test to the entity. Unlike an ask on a node, it is resent without a backoff if the entity stops before
+ * it replies, because the test's clock may stand still. Not thread safe.
+ */
+final class TestAsk implements ReplyTo {
+    private final KitHost<?> host;
+    private final TypeProtocol protocol;
+    private final RequestDelivery delivery;
+    private final BiConsumer<@Nullable Object, @Nullable EntityException> onComplete;
+    private @Nullable EntityException failure;
+    private boolean isFinished;
+    private boolean isResendQueued;
+
+    TestAsk(
+            KitHost<?> host,
+            TypeProtocol protocol,
+            String entityId,
+            Object request,
+            @Nullable IdempotencyKey key,
+            BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
+        this.host = host;
+        this.protocol = protocol;
+        this.onComplete = onComplete;
+        this.delivery = new RequestDelivery(protocol.name(), entityId, request, this, key);
+    }
+
+    RequestDelivery delivery() {
+        return delivery;
+    }
+
+    /** Throws the failure of the ask, unless it is an answer of the entity that belongs in the outcome. */
+    void throwIfNotHandled() {
+        if (failure != null && !(failure instanceof RequestRejected || failure instanceof RequestForgotten)) {
+            throw failure;
+        }
+    }
+
+    /** Ends the ask without an outcome, because the test's call has thrown. */
+    void abandon() {
+        isFinished = true;
+    }
+
+    void resend() {
+        if (!isResendQueued) {
+            isResendQueued = true;
+            host.enqueue(() -> {
+                isResendQueued = false;
+                if (!isFinished) {
+                    host.deliver(delivery);
+                }
+            });
+        }
+    }
+
+    void failWithTimeout(Duration timeout) {
+        String request = WireNames.displayName(delivery.request().getClass());
+        complete(
+                null, KitMessage.createAskTimeout(delivery.label(), request, timeout, "the entity deferred its reply"));
+    }
+
+    private void complete(@Nullable Object reply, @Nullable EntityException error) {
+        if (!isFinished) {
+            isFinished = true;
+            failure = error;
+            onComplete.accept(reply, error);
+        }
+    }
+
+    private void completeWithDecoded(Supplier<@Nullable Object> reply) {
+        try {
+            complete(reply.get(), null);
+        } catch (UnserializableMessage unserializable) {
+            host.recordFailure(unserializable);
+            complete(null, unserializable);
+        }
+    }
+
+    @Override
+    public void reply(Class<?> requestClass, @Nullable Object value) {
+        completeWithDecoded(() -> CodecRoundTrip.roundTripReply(protocol, requestClass, value));
+    }
+
+    @Override
+    public void replyEncoded(EncodedReply answer) {
+        if (answer.status() == ReplyStatus.SUCCESS) {
+            completeWithDecoded(() -> protocol.decodeReply(delivery.request().getClass(), answer.value()));
+        } else {
+            fail(answer.status(), answer.text());
+        }
+    }
+
+    @Override
+    public void fail(ReplyStatus status, String reason) {
+        complete(null, status.toException(reason));
+    }
+
+    @Override
+    public void requestRetry(RequestDelivery request, String reason) {
+        resend();
+    }
+
+    @Override
+    public long correlationId() {
+        return 0;
+    }
+
+    @Override
+    public long remainingMillis() {
+        return -1;
+    }
+
+    @Override
+    public void markSentTo(NodeId node) {}
+
+    @Override
+    public boolean isFinished() {
+        return isFinished;
+    }
+
+    @Override
+    public boolean isOneWay() {
+        return false;
+    }
+}
