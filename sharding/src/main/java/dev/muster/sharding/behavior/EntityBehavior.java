@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine of one entity instance: its handlers, its state and the write in progress. Each input method runs
- * user code and returns a list of {@link BehaviorOutput}s, which the host (a node or {@code EntityKit}) performs.
+ * user code and returns a list of {@link BehaviorOutput}s, which the host performs.
  *
  * <pre>
  *   DECLARING --open(id)--&gt; READY --Persist, Save or Forget--&gt; WRITING --onWriteCommitted()--&gt; READY

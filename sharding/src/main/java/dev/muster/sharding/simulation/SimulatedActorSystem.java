@@ -3,7 +3,10 @@ package dev.muster.sharding.simulation;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.codec.PerSystemExtensionId;
+import java.net.URL;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Enumeration;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -37,6 +40,23 @@ final class SimulatedActorSystem implements Extension {
     private final ExtendedActorSystem system;
     private @Nullable SimulatedStore store;
 
+    /**
+     * Keeps Pekko from reading the manifest of every jar and from validating the configuration against the defaults,
+     * which is half of the time that it takes to create an actor system.
+     */
+    private static final class ResourceHidingLoader extends ClassLoader {
+        private static final ResourceHidingLoader INSTANCE = new ResourceHidingLoader();
+
+        private ResourceHidingLoader() {
+            super(CLASS_LOADER);
+        }
+
+        @Override
+        public Enumeration<URL> getResources(String name) {
+            return Collections.emptyEnumeration();
+        }
+    }
+
     private SimulatedActorSystem(ExtendedActorSystem system) {
         this.system = system;
     }
@@ -55,7 +75,8 @@ final class SimulatedActorSystem implements Extension {
 
     /** Starts the plugins now, so that a new system and a reused one run the same tasks for a seed. */
     private static SimulatedActorSystem create() {
-        SimulatedActorSystem created = of(ActorSystem.create("muster-simulation", CONFIG, CLASS_LOADER));
+        SimulatedActorSystem created =
+                of(ActorSystem.create("muster-simulation", CONFIG, ResourceHidingLoader.INSTANCE));
         Persistence persistence = Persistence.get(created.system);
         persistence.journalFor("", ConfigFactory.empty());
         persistence.snapshotStoreFor("", ConfigFactory.empty());

@@ -356,8 +356,10 @@ public final class KitHost<E extends Entity<E>> {
     private final class Application implements SimulatedApplication {
         private static final String MESSAGE_LIMIT = "muster.largest-message";
 
+        /** The test's own requests and replies are checked against the current limit instead. */
+        private static final Config CONFIG = loadConfig();
+
         private final EntityType<E> entityType;
-        private final Config config = loadConfig();
 
         Application(EntityType<E> entityType) {
             this.entityType = entityType;
@@ -375,7 +377,7 @@ public final class KitHost<E extends Entity<E>> {
 
         @Override
         public Config config() {
-            return config;
+            return CONFIG;
         }
 
         @Override
