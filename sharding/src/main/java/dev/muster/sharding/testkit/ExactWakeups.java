@@ -48,12 +48,12 @@ final class ExactWakeups {
 
     /** Sets the one timer, which runs {@code wake} when the wall clock reaches {@code wakeupMillis}. */
     void setTimer(VirtualScheduler scheduler, long wakeupMillis, Runnable wake) {
+        Instant now = scheduler.now();
         Instant wakeup = Instant.ofEpochMilli(wakeupMillis);
-        Duration delay = Duration.ofSeconds(
-                wakeup.getEpochSecond() - scheduler.now().getEpochSecond(),
-                wakeup.getNano() - scheduler.now().getNano());
-        boolean isDistant = delay.compareTo(MAX_DELAY) > 0;
-        long delayNanos = delay.isNegative() || isDistant ? 0 : delay.toNanos();
+        boolean isDistant = wakeup.isAfter(now.plus(MAX_DELAY));
+        long delayNanos = isDistant || wakeup.isBefore(now)
+                ? 0
+                : Duration.between(now, wakeup).toNanos();
         if (timer != null && (isDistant || timerDueNanos != scheduler.nanoTime() + delayNanos)) {
             timer.cancel();
             timer = null;
