@@ -116,4 +116,21 @@ class FeatureCombinationsTest {
                     .containsExactlyInAnyOrder(0, 1);
         }
     }
+
+    @Test
+    void an_erasure_completes_although_busy_entities_fill_the_capacity() {
+        try (ApplicationKit app = start(EntitySettings.defaults().withCapacity(1))) {
+            doubles.isBroken = false;
+            for (int index = 0; index < 20; index++) {
+                app.entity(Counter.class, "busy" + index).await(new Counter.PipeAdd());
+            }
+            app.entity(Counter.class, "a").await(new Counter.SendAddAndRemindErase("b"));
+            app.advance(Duration.ofSeconds(5));
+
+            app.entity(Counter.class, "c").await(new Counter.SendErase("b"));
+            app.advance(Duration.ofMinutes(1));
+
+            assertThat(app.state(Counter.class, "b")).isEqualTo(0);
+        }
+    }
 }

@@ -175,6 +175,11 @@ public final class Inbox {
         }
     }
 
+    /** Returns whether a settlement query is awaiting its result. */
+    public boolean hasQueriesInFlight() {
+        return !queriedSenders.isEmpty();
+    }
+
     /** Returns whether an erasure is waiting for this inbox to become empty. */
     public boolean isDraining() {
         return isDraining;

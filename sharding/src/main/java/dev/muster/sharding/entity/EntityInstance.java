@@ -236,7 +236,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     }
 
     /**
-     * Returns whether a pipe is pending or an outbox message is awaiting its reply. Thread safe; the result may be
+     * Returns whether a pipe is pending or the relay is awaiting a reply. Thread safe; the result may be
      * stale.
      */
     boolean hasWorkInFlight() {

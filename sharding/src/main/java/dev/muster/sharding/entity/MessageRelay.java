@@ -218,10 +218,11 @@ final class MessageRelay {
         }
     }
 
-    /** Returns whether an outbox message is awaiting its reply. Thread safe; the result may be stale. */
+    /** Returns whether an outbox message or a settlement query is awaiting its reply, which passivation would lose. Thread safe; the result may be stale. */
     boolean isSending() {
         Outbox outbox = tracker.outbox();
-        return outbox != null && outbox.hasMessagesInFlight();
+        Inbox inbox = tracker.inbox();
+        return (outbox != null && outbox.hasMessagesInFlight()) || (inbox != null && inbox.hasQueriesInFlight());
     }
 
     /**
