@@ -155,6 +155,10 @@ final class ActionGenerator {
         return Duration.ofMillis(chance(0.1) ? 0 : (long) StrictMath.pow(100_000, random.nextDouble()));
     }
 
+    boolean isLossless() {
+        return Feature.areLossless(features);
+    }
+
     boolean has(Feature feature) {
         return features.contains(feature);
     }

@@ -80,6 +80,14 @@ final class ConsumerModel {
                     source.generation > 0 || random.has(Feature.FEW_KEPT_EVENTS),
                     "A gap must stand for deleted events",
                     event.key());
+            // After a fault, a gap can also stand for events that the consumer has already seen.
+            model.require(
+                    source.generation > 0
+                            || !random.isLossless()
+                            || !Objects.equals(
+                                    source.events.floorKey(event.sequenceNr()), source.events.floorKey(seenUpTo)),
+                    "A gap must stand for events that the consumer has missed",
+                    event.key());
             subscription.gapUpTo.merge(id, event.sequenceNr(), Math::max);
         } else {
             model.require(
@@ -95,7 +103,7 @@ final class ConsumerModel {
                 subscription.troubleByKey.computeIfAbsent(event.key(), key -> random.trouble(List.of(Site.HANDLER)));
         if (trouble.strikes(subscription.callsByKey.merge(event.key(), 1, Integer::sum) - 1, model.isRepaired())) {
             model.count(RarePath.CONSUMER_THREW);
-            throw new PlannedFailure();
+            model.throwPlannedFailure();
         }
         subscription.seenUpTo.merge(id, event.sequenceNr(), Math::max);
     }

@@ -34,6 +34,7 @@ final class EntityModel {
     Attempt lastAttempt;
 
     Instant lastActivation = Instant.MIN;
+    int activatedGeneration;
 
     EntityModel(Address address) {
         this.address = address;

@@ -1,6 +1,8 @@
 package dev.muster.runtime.generator;
 
+import java.util.Collections;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
@@ -20,7 +22,7 @@ public enum Feature {
     TELLS(0.5),
     OUTBOX(0.7),
     RESPONSE_HANDLERS(0.6),
-    FULL_OUTBOX(0.05),
+    FULL_OUTBOX(0.07),
     FULL_INBOX(0.05),
     REJECTIONS(0.5),
     DEFERRED_REPLIES(0.25),
@@ -31,12 +33,16 @@ public enum Feature {
     /** User code that throws on every attempt, until the workload repairs it. */
     BROKEN_CODE(0.3),
     FAILING_RECOVERY(0.15),
+    /** User code throws an {@link Error} instead of an exception. */
+    ERRORS(0.2),
     ERASURE(0.55),
     REMINDERS(0.5),
     REPEATING_REMINDERS(0.2),
     WORKFLOWS(0.4),
     WORKFLOW_RETENTION(0.4),
     WORKFLOW_OPERATOR(0.5),
+    /** The next release lacks a step, which the repair restores. */
+    REMOVED_STEP(0.4),
     CONSUMERS(0.15),
     RELEASES(0.3),
     RESTARTS(0.25),
@@ -46,6 +52,21 @@ public enum Feature {
 
     Feature(double probability) {
         this.probability = probability;
+    }
+
+    /** Returns whether nothing can fail or be blocked for long, so that even tells, timers and pipes must arrive. */
+    static boolean areLossless(Set<Feature> features) {
+        return Collections.disjoint(
+                features,
+                List.of(
+                        INJECTED_FAULTS,
+                        RESTARTS,
+                        RELEASES,
+                        FAILING_CODE,
+                        BROKEN_CODE,
+                        FAILING_RECOVERY,
+                        FULL_OUTBOX,
+                        DEFERRED_REPLIES));
     }
 
     static Set<Feature> select(RandomGenerator random) {

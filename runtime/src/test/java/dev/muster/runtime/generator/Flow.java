@@ -21,13 +21,17 @@ final class Flow extends Workflow<Flow, Flow.Plan> {
      */
     public record Plan(int run, List<Integer> kept) {}
 
-    /** Creates a workflow. A later release has an additional first step, which does nothing. */
+    /** Creates a workflow. A later release either lacks a step, or has an additional one that does nothing. */
     Flow(WorkflowModel workflows, boolean isLaterRelease) {
         this.workflows = workflows;
-        if (isLaterRelease) {
+        Step removed = workflows.spec().removedStep();
+        if (isLaterRelease && removed == null) {
             step("added", plan -> nothing());
         }
         for (Step spec : workflows.spec().steps()) {
+            if (isLaterRelease && spec.equals(removed)) {
+                continue;
+            }
             WorkflowStep<Plan, ?> step = spec.kind() == StepKind.SIGNAL
                     ? waitFor(spec.name(), WorkflowSpec.Signal.class)
                     : step(spec.name(), plan -> actionOf(plan, spec, false));
@@ -56,7 +60,10 @@ final class Flow extends Workflow<Flow, Flow.Plan> {
         run.failIfPlanned(step, isUndo ? Site.UNDO_FUNCTION : Site.STEP_FUNCTION);
         WorkflowAction<?> action = switch (Objects.requireNonNull(isUndo ? step.undoKind() : step.kind())) {
             case ASK -> askFor(run.inputOf(step, isUndo));
-            case CALL -> call(key -> run.call(step, isUndo, key));
+            case CALL ->
+                !isUndo && run.refusesRepeatedCall(step)
+                        ? refuse("planned refusal")
+                        : call(key -> run.call(step, isUndo, key));
             case PAUSE -> pause(step.pause());
             case NOTHING, SIGNAL -> run.refuses(step) ? refuse("planned refusal") : nothing();
         };

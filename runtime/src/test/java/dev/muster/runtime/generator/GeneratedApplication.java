@@ -18,27 +18,28 @@ public final class GeneratedApplication {
 
     private final Set<Feature> features;
     private final ActionGenerator random;
-    private final Model model = new Model();
+    private final Model model;
     private final WorkflowModel workflows;
     private final ConsumerModel consumers;
-    private final Node.Builder firstRelease;
-    private final Node.Builder nextRelease;
+    private final long keptEvents;
+    private final Workload.Releases releases;
 
     /** Generates the application of a seed. */
     public GeneratedApplication(long seed) {
         SplittableRandom source = new SplittableRandom(~seed);
         features = Feature.select(source);
+        model = new Model(features.contains(Feature.ERRORS));
         random = new ActionGenerator(source.split(), features);
         // These models draw numbers while faults strike. Separate sources keep the workload the same during shrinking.
         workflows = new WorkflowModel(model, new ActionGenerator(source.split(), random));
         consumers = new ConsumerModel(model, new ActionGenerator(source.split(), random));
-        firstRelease = release(false);
-        nextRelease = release(true);
+        keptEvents = random.has(Feature.FEW_KEPT_EVENTS) ? random.between(0, 4) : Long.MAX_VALUE;
+        releases = new Workload.Releases(release(false), release(true), keptEvents);
     }
 
     /** Returns the builder of the first release. */
     public Node.Builder node() {
-        return firstRelease;
+        return releases.first();
     }
 
     public Set<Feature> features() {
@@ -65,7 +66,7 @@ public final class GeneratedApplication {
         });
         LogWatcher log = LogWatcher.install(model);
         try {
-            new Workload(app, model, workflows, consumers, store, random, nextRelease).run();
+            new Workload(app, model, workflows, consumers, store, random, releases).run();
             model.throwIfViolated();
         } finally {
             log.uninstall();
@@ -80,7 +81,7 @@ public final class GeneratedApplication {
             journaled = journaled.withSnapshotEvery(random.between(1, 4));
         }
         if (random.has(Feature.FEW_KEPT_EVENTS)) {
-            journaled = journaled.withKeptEvents(random.between(0, 4));
+            journaled = journaled.withKeptEvents(keptEvents);
         }
         Node.Builder node = Node.named("generated")
                 .entity(Journaled.class, () -> new Journaled(model, workflows, applyVersion), journaled)

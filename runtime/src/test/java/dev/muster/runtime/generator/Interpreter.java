@@ -229,7 +229,7 @@ final class Interpreter {
     private void failIfPlanned(Attempt attempt, Site site, RarePath path) {
         if (attempt.failingSite == site) {
             model.count(path);
-            throw new PlannedFailure();
+            model.throwPlannedFailure();
         }
     }
 }

@@ -32,10 +32,22 @@ final class Model {
     private final List<Attempt> attempts = new ArrayList<>();
     private final Map<Address, EntityModel> entities = new LinkedHashMap<>();
     private final Set<RarePath> reachedPaths = EnumSet.noneOf(RarePath.class);
+    private final boolean throwsErrors;
     private SimulatedCluster cluster;
     private @Nullable String violation;
     private boolean isRepaired;
     private int recoveryFailuresLeft;
+
+    Model(boolean throwsErrors) {
+        this.throwsErrors = throwsErrors;
+    }
+
+    void throwPlannedFailure() {
+        if (throwsErrors) {
+            throw new NoClassDefFoundError("planned failure");
+        }
+        throw new PlannedFailure();
+    }
 
     void attach(SimulatedCluster simulation) {
         cluster = simulation;
@@ -103,7 +115,7 @@ final class Model {
         if (recoveryFailuresLeft > 0) {
             recoveryFailuresLeft--;
             count(RarePath.RECOVERY_THREW);
-            throw new PlannedFailure();
+            throwPlannedFailure();
         }
     }
 
@@ -176,6 +188,7 @@ final class Model {
     void onActivate(Address address, Ledger state) {
         EntityModel entity = entity(address);
         entity.lastActivation = now();
+        entity.activatedGeneration = entity.generation;
         requireCurrent(entity, state);
         if (!address.isEventSourced()) {
             failRecoveryIfPlanned();
@@ -408,6 +421,23 @@ final class Model {
         boolean erasesSender = response.erases() || (message.erases() && message.target.equals(sender.address));
         return response.mayBeFinished()
                 || (erasesSender && Objects.requireNonNull(message.cause).generation < sender.generation);
+    }
+
+    /** Checks that every ask, tell, timer and pipe has arrived, unless an erasure or an eviction has canceled it. */
+    void requireNothingLost(boolean mayEvict) {
+        count(RarePath.NOTHING_LOST_WITHOUT_FAULTS);
+        for (Input input : inputs) {
+            Attempt cause = input.cause;
+            boolean wasSent = cause == null || cause.isCommitted || !cause.changesState();
+            boolean wasErased = cause != null && cause.generation < entity(input.target).generation;
+            boolean mustArrive = switch (input.channel) {
+                case ASK, TELL -> wasSent;
+                case PIPE -> wasSent && !wasErased;
+                case TIMER -> wasSent && !wasErased && !mayEvict;
+                default -> false;
+            };
+            require(!mustArrive || input.mayBeFinished(), "Nothing may be lost when nothing fails", input);
+        }
     }
 
     /** Returns whether user code threw so recently that the entity may be in its restart backoff. */

@@ -152,6 +152,20 @@ final class StoreWatcher {
         }
     }
 
+    /** Checks that the journal still has as many events as the retention promises. */
+    void requireKeptEvents(EntityModel entity, long keptEvents) {
+        if (entity.address.isEventSourced()) {
+            long stored = cursorOf(Journaled.class, entity.address.id()).data.journal().values().stream()
+                    .filter(entry -> entry.payload() instanceof StoredEvent)
+                    .count();
+            model.require(
+                    stored >= Math.min(keptEvents, entity.marks.size()),
+                    "Retained events must not be deleted",
+                    entity.address,
+                    stored);
+        }
+    }
+
     private Cursor cursorOf(Class<?> type, String id) {
         return new Cursor(model.cluster()
                 .store()

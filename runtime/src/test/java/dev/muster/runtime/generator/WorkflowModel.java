@@ -41,7 +41,7 @@ final class WorkflowModel {
 
     Plan newPlan(String id, @Nullable Attempt cause) {
         ids.add(id);
-        runs.add(new WorkflowRun(runs.size(), id, cause, model, spec.steps(), usedKeys, random));
+        runs.add(new WorkflowRun(runs.size(), id, cause, model, spec, usedKeys, random));
         return new Plan(runs.size() - 1, List.of());
     }
 
@@ -85,6 +85,7 @@ final class WorkflowModel {
         SagaProgress before = run.progress;
         run.progress = state.progress();
         model.countIf(run.progress.isStuck(), RarePath.WORKFLOW_STUCK);
+        model.countIf(run.progress.trouble().contains("has no step"), RarePath.WORKFLOW_AT_REMOVED_STEP);
         if (before.isFinished()) {
             model.require(before.phase() == run.progress.phase(), "A finished workflow must stay finished", run);
         } else if (run.progress.isFinished()) {

@@ -40,6 +40,7 @@ final class WorkflowRun {
 
     private final Model model;
     private final List<Step> steps;
+    private final @Nullable Step removedStep;
     private final List<StepScript> scripts = new ArrayList<>();
     private final Set<String> usedKeys;
 
@@ -56,8 +57,10 @@ final class WorkflowRun {
         final Operation undo;
         final Trouble trouble;
         int troubleStrikes;
+        int refusalsLeft;
 
         StepScript(ActionGenerator random) {
+            refusalsLeft = random.sometimes(Feature.REJECTIONS, 0.2) ? 1 : 0;
             forward = new Operation(random, true);
             undo = new Operation(random, false);
             trouble = random.trouble(List.of(Site.STEP_FUNCTION, Site.UNDO_FUNCTION, Site.KEEP_FUNCTION));
@@ -93,14 +96,15 @@ final class WorkflowRun {
             String id,
             @Nullable Attempt cause,
             Model model,
-            List<Step> steps,
+            WorkflowSpec spec,
             Set<String> usedKeys,
             ActionGenerator random) {
         this.number = number;
         this.id = id;
         this.cause = cause;
         this.model = model;
-        this.steps = steps;
+        this.steps = spec.steps();
+        this.removedStep = spec.removedStep();
         this.usedKeys = usedKeys;
         steps.forEach(step -> scripts.add(new StepScript(random)));
     }
@@ -115,12 +119,18 @@ final class WorkflowRun {
         if (script.trouble.site() == site && script.trouble.strikes(script.troubleStrikes++, model.isRepaired())) {
             lastFailure = model.now();
             lastFailureTurn = progress.turn();
-            throw new PlannedFailure();
+            model.throwPlannedFailure();
         }
     }
 
     boolean refuses(Step step) {
         return operationOf(step, false).action.outcome() == Outcome.REJECT;
+    }
+
+    /** Returns whether the step function changes its mind, once, after a call that may have succeeded. */
+    boolean refusesRepeatedCall(Step step) {
+        StepScript script = scripts.get(step.index());
+        return script.forward.calls > 0 && script.refusalsLeft-- > 0;
     }
 
     Input inputOf(Step step, boolean isUndo) {
@@ -144,7 +154,7 @@ final class WorkflowRun {
         model.countIf(operation.calls > 0, RarePath.WORKFLOW_CALL_REPEATED);
         CallFailure failure = operation.calls++ < operation.failingCalls ? operation.callFailure : null;
         if (failure == CallFailure.THROWS) {
-            throw new PlannedFailure();
+            model.throwPlannedFailure();
         } else if (operation.action.outcome() == Outcome.REJECT) {
             return CompletableFuture.failedFuture(new RequestRejected("planned rejection"));
         } else if (!operation.hasTakenEffect) {
@@ -200,7 +210,12 @@ final class WorkflowRun {
                 requireCompensated(step);
             } else {
                 requireDone(step);
-                requireOfSaga(!step.keepsResult() || plan.kept().contains(step.index()), "A result is lost", step);
+                requireOfSaga(
+                        !step.keepsResult()
+                                || plan.kept().contains(step.index())
+                                || (step.equals(removedStep) && !isDone(step)),
+                        "A result is lost",
+                        step);
             }
         }
     }
@@ -210,7 +225,10 @@ final class WorkflowRun {
     }
 
     private void requireDone(Step step) {
-        requireOfSaga(!step.hasEffect() || isDone(step), "A workflow must not leave out a step", step);
+        requireOfSaga(
+                !step.hasEffect() || isDone(step) || step.equals(removedStep),
+                "A workflow must not leave out a step",
+                step);
     }
 
     private void requireCompensated(Step step) {

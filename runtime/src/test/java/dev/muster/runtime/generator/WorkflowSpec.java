@@ -10,8 +10,12 @@ import org.jspecify.annotations.Nullable;
  * The generated definition of a {@link Flow}.
  *
  * @param retention the argument of {@code forgetAfter}; null if finished workflows are kept
+ * @param removedStep the step that the next release lacks, if any
  */
-record WorkflowSpec(List<Step> steps, @Nullable Duration retention) {
+record WorkflowSpec(
+        List<Step> steps,
+        @Nullable Duration retention,
+        @Nullable Step removedStep) {
     /** The signal of a step. It is not nested in {@link Flow}, which would then always need a step for it. */
     public record Signal() implements Request<Flow, Void> {}
 
@@ -61,7 +65,14 @@ record WorkflowSpec(List<Step> steps, @Nullable Duration retention) {
                     random.between(1, 4),
                     random.delay()));
         }
-        return new WorkflowSpec(steps, random.sometimes(Feature.WORKFLOW_RETENTION, 1) ? random.delay() : null);
+        Step candidate = random.pick(steps);
+        boolean isRemoved = random.has(Feature.WORKFLOWS)
+                && random.has(Feature.RELEASES)
+                && random.has(Feature.REMOVED_STEP)
+                && steps.size() > 1
+                && candidate.kind() != StepKind.SIGNAL;
+        return new WorkflowSpec(
+                steps, random.has(Feature.WORKFLOW_RETENTION) ? random.delay() : null, isRemoved ? candidate : null);
     }
 
     boolean hasSignal() {

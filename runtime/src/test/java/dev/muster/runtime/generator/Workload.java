@@ -38,9 +38,16 @@ final class Workload {
     private final ConsumerModel consumers;
     private final StoreWatcher store;
     private final ActionGenerator random;
-    private final Node.Builder nextRelease;
+    private final Releases releases;
     private final List<KeyedRequest> keyedRequests = new ArrayList<>();
     private final List<Attempt> acknowledgedErasures = new ArrayList<>();
+
+    /**
+     * The two releases of an application.
+     *
+     * @param keptEvents the number of events that both of them retain
+     */
+    record Releases(Node.Builder first, Node.Builder next, long keptEvents) {}
 
     private record KeyedRequest(Input input, Instant firstTried) {}
 
@@ -51,14 +58,14 @@ final class Workload {
             ConsumerModel consumers,
             StoreWatcher store,
             ActionGenerator random,
-            Node.Builder nextRelease) {
+            Releases releases) {
         this.app = app;
         this.model = model;
         this.workflows = workflows;
         this.consumers = consumers;
         this.store = store;
         this.random = random;
-        this.nextRelease = nextRelease;
+        this.releases = releases;
     }
 
     void run() {
@@ -67,13 +74,20 @@ final class Workload {
             requireServiceDespiteBrokenCode();
         }
         model.repair();
+        if (workflows.spec().removedStep() != null) {
+            app.switchTo(releases.first());
+        }
         finishAllWork();
+        if (random.isLossless()) {
+            model.requireNothingLost(random.has(Feature.SMALL_CAPACITY));
+        }
+        model.entities().forEach(entity -> store.requireKeptEvents(entity, releases.keptEvents()));
         requireRecovery();
     }
 
     private void sendRandomRequests() {
         if (random.has(Feature.RELEASES)) {
-            app.nextRelease(nextRelease);
+            app.nextRelease(releases.next());
         }
         if (random.has(Feature.INJECTED_FAULTS)) {
             app.injectFaults();
@@ -94,7 +108,7 @@ final class Workload {
         if (random.sometimes(Feature.RESTARTS, 0.1)) {
             app.restart();
         } else if (random.sometimes(Feature.RELEASES, 0.05)) {
-            app.switchTo(nextRelease);
+            app.switchTo(releases.next());
         } else if (random.sometimes(Feature.FAILING_RECOVERY, 0.15)) {
             model.planRecoveryFailures(random.between(1, 3));
         } else if (random.sometimes(Feature.FULL_INBOX, 0.12)) {
@@ -216,13 +230,14 @@ final class Workload {
     private void operateWorkflow(String id) {
         EntityRef<Flow> flow = app.entity(Flow.class, id);
         WorkflowRun current = workflows.storedRun(id);
-        if (current == null || random.chance(0.25)) {
+        if (current == null || random.chance(0.2)) {
             Plan plan = workflows.newPlan(id, null);
             WorkflowRun run = workflows.runOf(plan);
             observe(
                     flow.ask(Flow.start(plan)),
                     status -> model.require(
                             run.progress.phase() != SagaPhase.NEW, "An acknowledged start must have committed", run));
+            app.advance(Duration.ofMillis(random.between(0, 60)));
         } else if (workflows.spec().hasSignal() && random.chance(0.5)) {
             signal(current);
         } else if (random.sometimes(Feature.WORKFLOW_OPERATOR, 0.35)) {
@@ -337,6 +352,10 @@ final class Workload {
     /** Checks that a restart brings back exactly what has been committed. */
     private void requireRecovery() {
         acknowledgedErasures.forEach(store::requireNoSnapshotUpTo);
+        List<EntityModel> erased = model.entities().stream()
+                .filter(entity -> acknowledgedErasures.contains(entity.lastAttempt)
+                        && entity.activatedGeneration < entity.generation)
+                .toList();
         Instant restarted = app.now();
         app.restart();
         app.advance(Duration.ofSeconds(30));
@@ -346,6 +365,13 @@ final class Workload {
                 model.require(
                         !entity.lastActivation.isBefore(restarted),
                         "A remembered entity must be reactivated",
+                        entity.address);
+            }
+            if (erased.contains(entity)) {
+                model.countIf(random.has(Feature.REMEMBERED), RarePath.ERASED_ENTITY_NOT_REACTIVATED);
+                model.require(
+                        entity.lastActivation.isBefore(restarted),
+                        "An erased entity must not be reactivated",
                         entity.address);
             }
             requireRead(entity.address);
