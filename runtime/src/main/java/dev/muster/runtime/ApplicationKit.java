@@ -172,12 +172,12 @@ public final class ApplicationKit implements AutoCloseable {
 
     /**
      * Stops injecting faults, and runs the application until everything that is under way has finished: every ask is
-     * answered, every outbox is empty, every pipe has completed, every due reminder has fired, every workflow has ended,
-     * and every consumer has caught up. It waits for the pauses, timeouts and retries of workflows, however long they
-     * are, but not for timers and reminders that are not yet due.
+     * answered, every outbox is empty, every pipe has completed, every due reminder has fired, every workflow has
+     * ended, and every consumer has caught up. It waits for the pauses, timeouts and retries of workflows, however long
+     * they are, but not for timers and reminders that are not yet due.
      *
-     * @throws AssertionError if some work makes no progress for an hour of virtual time. The message says what waits for
-     *     what
+     * @throws AssertionError if some work makes no progress for an hour of virtual time. The message says what waits
+     *     for what
      */
     public void settle() {
         run.settle();
@@ -232,8 +232,8 @@ public final class ApplicationKit implements AutoCloseable {
      * }</pre>
      *
      * @param name identifies the invariant in a failure
-     * @param check throws if the invariant is violated. It may call {@link #state}, {@link #events} and {@link #now} and
-     *     read test doubles, but must not send requests
+     * @param check throws if the invariant is violated. It may call {@link #state}, {@link #events} and {@link #now}
+     *     and read test doubles, but must not send requests
      */
     public void invariant(String name, Runnable check) {
         run.addInvariant(name, check);

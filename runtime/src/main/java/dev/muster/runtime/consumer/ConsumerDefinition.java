@@ -13,7 +13,7 @@ import java.util.function.Function;
  * @param name the name under which the consumer's offsets are stored
  * @param entityClass the entity class whose events the consumer reads
  * @param sendsMessages whether the target is other entities
- * @param targetFactory creates the target, given the started node and the consumer's thread pool
+ * @param targetFactory creates the target, given the host and the consumer's thread pool
  */
 public record ConsumerDefinition<V>(
         String name,

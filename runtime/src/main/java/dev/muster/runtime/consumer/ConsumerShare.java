@@ -151,7 +151,9 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     /** Timer message that ends the backoff after a failure. */
     record TryAgain() implements Command<Void> {}
 
-    /** Periodic timer message that checks for a stall and publishes the status report. */
+    /**
+     * Periodic timer message that checks for a stall and publishes the status report. It stops while the share is idle.
+     */
     record TellReport() implements Command<Void> {}
 
     private final Consumers consumers;
@@ -428,7 +430,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
 
     /** A healthy share that waits for events has nothing to check or report until it enters another phase. */
     private void stopReportTimerIfIdle() {
-        if (phase == Phase.READING && reportsWithoutProgress > 1 && failure == null) {
+        if (phase == Phase.READING && reportsWithoutProgress > 1) {
             isReportTimerRunning = false;
             timers().cancel(REPORT_TIMER);
         }

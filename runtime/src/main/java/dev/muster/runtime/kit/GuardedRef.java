@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The reference that a test gets from the kit. The test can keep it, so each use checks again that the kit is open, that
- * the caller is the kit's thread, and that it is not an invariant.
+ * The reference that a test gets from the kit. The test can keep it, so each use checks again that the kit is open,
+ * that the caller is the kit's thread, and that it is not an invariant.
  */
 public final class GuardedRef<E extends Entity<E>> implements EntityRef<E> {
     private final SeedRun run;

@@ -56,7 +56,9 @@ public final class SeedExplorer {
                     && failureKind().equals(other.failureKind());
         }
 
-        /** Identifies a failure by its class and the start of its message, without the numbers that vary between runs. */
+        /**
+         * Identifies a failure by its class and the start of its message, without the numbers that vary between runs.
+         */
         String failureKind() {
             if (failure == null) {
                 return "";

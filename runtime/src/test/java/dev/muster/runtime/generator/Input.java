@@ -74,7 +74,9 @@ final class Input {
         return action.outcome() == Outcome.ERASE;
     }
 
-    /** Returns whether the input has committed, or has had an attempt that may have ended it without a visible write. */
+    /**
+     * Returns whether the input has committed, or has had an attempt that may have ended it without a visible write.
+     */
     boolean mayBeFinished() {
         return commits > 0 || attempts.stream().anyMatch(attempt -> !attempt.isDoomed() && !attempt.changesState());
     }

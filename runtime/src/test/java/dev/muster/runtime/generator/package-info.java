@@ -2,9 +2,9 @@
  * Generates random applications and workloads, runs them in an {@code ApplicationKit}, and checks them against a model
  * of Muster's guarantees.
  *
- * <p>A seed enables some {@link dev.muster.runtime.generator.Feature features}. The {@code Workload} then sends requests
- * that each stand for a random {@code Action}: a tree that describes what the handler writes, sends and schedules, and
- * where it throws. The entities only interpret these actions.
+ * <p>A seed enables some {@link dev.muster.runtime.generator.Feature features}. The {@code Workload} then sends
+ * requests that each stand for a random {@code Action}: a tree that describes what the handler writes, sends and
+ * schedules, and where it throws. The entities only interpret these actions.
  *
  * <p>Each request, message, reminder, timer and pipe result is an {@code Input} with its own number, and each run of a
  * handler is an {@code Attempt}. An attempt writes its number, so the {@code StoreWatcher} can tell the {@code Model}

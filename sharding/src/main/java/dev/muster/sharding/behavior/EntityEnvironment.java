@@ -65,6 +65,8 @@ public interface EntityEnvironment {
         return true;
     }
 
-    /** Is called with a handler's effect before it is encoded. An exception fails the handler, and nothing is stored. */
+    /**
+     * Is called with a handler's effect before it is encoded. An exception fails the handler, and nothing is stored.
+     */
     default void checkEffect(BehaviorOutput effect) {}
 }

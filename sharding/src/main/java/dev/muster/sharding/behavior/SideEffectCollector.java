@@ -143,11 +143,6 @@ public final class SideEffectCollector {
         currentRequest = null;
     }
 
-    /** Returns whether {@code thread} is running the entity's code. */
-    public boolean isRunBy(Object thread) {
-        return runningThread == thread;
-    }
-
     @Nullable
     DeferredReplyQueue deferredReplyQueue() {
         return deferredReplyQueue;

@@ -17,7 +17,8 @@ public record RetryState(
     /**
      * The backoff state of the first message in one receiver's queue.
      *
-     * @param probes the {@linkplain ErasureDeadlockProbes deadlock probes} that came with its last failure. A cycle could never be detected if its members lost them each time they are passivated
+     * @param probes the {@linkplain ErasureDeadlockProbes deadlock probes} that came with its last failure. A cycle
+     *     could never be detected if its members lost them each time they are passivated
      */
     public record FailedMessage(long number, int failures, long retryAtNanos, List<Long> probes) {}
 

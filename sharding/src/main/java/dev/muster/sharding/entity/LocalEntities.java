@@ -35,7 +35,7 @@ public final class LocalEntities {
     private final ActorSystem system;
     private final Executor executor;
     private final ExecutionContext entityDispatcher;
-    private final EntityExecutor threads;
+    private final EntityExecutor.BlockingCallStarter blockingCalls;
     private final Platform platform;
     private final EntityTypeContext typeContext;
     private final TypeStorage storage;
@@ -68,7 +68,7 @@ public final class LocalEntities {
         this.system = system;
         this.platform = Platform.of(system);
         this.coarseNanos = platform.nanoTime();
-        this.threads = threads;
+        this.blockingCalls = threads.blockingCalls(typeContext.typeName());
         this.executor = threads.executor();
         this.entityDispatcher = system.dispatchers().lookup(EntityThreads.DISPATCHER);
         this.typeContext = typeContext;
@@ -87,11 +87,11 @@ public final class LocalEntities {
         return typeContext;
     }
 
-    /** Returns the node lease, without which no entity may act. */
     Platform platform() {
         return platform;
     }
 
+    /** Returns whether the node has a lease, without which no entity may act. */
     boolean hasLease() {
         return hasLease.getAsBoolean();
     }
@@ -119,7 +119,7 @@ public final class LocalEntities {
     }
 
     Runnable startBlockingCall(Runnable call) {
-        return threads.startBlockingCall(typeContext.typeName(), call);
+        return blockingCalls.start(call);
     }
 
     Cancellable scheduleOnce(Duration delay, Runnable task) {

@@ -7,7 +7,6 @@ import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.observation.ObservedActivity;
 import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -31,8 +30,7 @@ public final class RetryingAsk<R> {
     private final AskRegistry asks;
     private final Function<Duration, CompletionStage<R>> sendAttempt;
     private final long deadlineNanos;
-    private final CompletableFuture<R> result;
-    private volatile @Nullable CompletionStage<R> currentAttempt;
+    private final Result<R> result;
     /** Needs no synchronization, because attempts never overlap. */
     private int failureCount;
     /** The last failure after which the request may have been executed anyway. */
@@ -47,7 +45,7 @@ public final class RetryingAsk<R> {
             Duration totalTimeout,
             Function<Duration, CompletionStage<R>> sendAttempt,
             @Nullable ObservedActivity activity) {
-        this.result = new Result(activity);
+        this.result = new Result<>(asks.platform(), activity);
         this.asks = asks;
         this.sendAttempt = sendAttempt;
         this.deadlineNanos = asks.platform().nanoTime() + clamp(totalTimeout).toNanos();
@@ -72,11 +70,12 @@ public final class RetryingAsk<R> {
                 Duration.ofNanos(Math.max(1, deadlineNanos - asks.platform().nanoTime()));
         CompletionStage<R> attempt =
                 sendAttempt.apply(remaining.compareTo(MAX_ATTEMPT_TIMEOUT) < 0 ? remaining : MAX_ATTEMPT_TIMEOUT);
-        currentAttempt = attempt;
+        result.currentAttempt = attempt;
         attempt.whenComplete(this::onAttemptCompleted);
     }
 
     private void onAttemptCompleted(@Nullable R reply, @Nullable Throwable failure) {
+        result.currentAttempt = null;
         if (failure == null) {
             result.complete(reply);
             return;
@@ -105,15 +104,19 @@ public final class RetryingAsk<R> {
                 || failure instanceof WriteFailed;
     }
 
-    /** The outcome of the last attempt. */
-    private final class Result extends ObservedReply<R> {
-        Result(@Nullable ObservedActivity activity) {
+    /** The caller's future. It does not refer to the request once it is complete, because the caller may keep it. */
+    private static final class Result<R> extends ObservedReply<R> {
+        private final Platform platform;
+        private volatile @Nullable CompletionStage<R> currentAttempt;
+
+        Result(Platform platform, @Nullable ObservedActivity activity) {
             super(activity);
+            this.platform = platform;
         }
 
         @Override
         Platform platform() {
-            return asks.platform();
+            return platform;
         }
 
         /** An attempt that a handler has made is held until the handler returns, unless the handler waits for it. */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * {@link EntityRegion} implements it with the cluster, and the test kits with a simulated network. Thread safe.
  */
 public interface EntityGateway extends AskTarget {
-    /** The way to the entities of one shard. */
+    /** Sends requests to the entities of one shard. */
     interface Route {
         /**
          * Sends a request, and returns the entity's activation if it is on this node.

@@ -274,7 +274,11 @@ public final class SimulatedNode
     }
 
     @Override
-    public Runnable startBlockingCall(String typeName, Runnable call) {
+    public BlockingCallStarter blockingCalls(String typeName) {
+        return this::startBlockingCall;
+    }
+
+    private Runnable startBlockingCall(Runnable call) {
         FutureTask<@Nullable Void> task = new FutureTask<>(call, null);
         submit(task);
         return () -> task.cancel(false);

@@ -266,7 +266,9 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
         return Math.max(0, progress.get());
     }
 
-    /** Returns whether application code has its reply but cannot continue, because code that began later still waits. */
+    /**
+     * Returns whether application code has its reply but cannot continue, because code that began later still waits.
+     */
     public boolean isAnyWaitHeldUp() {
         return nestedWaits.size() > 1 && nestedWaits.stream().skip(1).anyMatch(BooleanSupplier::getAsBoolean);
     }

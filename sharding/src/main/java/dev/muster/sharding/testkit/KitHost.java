@@ -244,7 +244,9 @@ public final class KitHost<E extends Entity<E>> {
         activate();
     }
 
-    /** Throws only if the entity cannot start. The failure of a later input is kept for a call that processes inputs. */
+    /**
+     * Throws only if the entity cannot start. The failure of a later input is kept for a call that processes inputs.
+     */
     private void activate() {
         failuresInCall = 0;
         SimulatedShard shard = node().shardOf(type);

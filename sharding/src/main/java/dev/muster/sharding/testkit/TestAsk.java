@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ask from the test to the entity. Unlike an ask on a node, it is resent without a backoff if the entity stops before
- * it replies, because the test's clock may stand still. Not thread safe.
+ * An ask from the test to the entity. Unlike an ask on a node, it is resent without a backoff if the entity stops
+ * before it replies, because the test's clock may stand still. Not thread safe.
  */
 final class TestAsk implements ReplyTo {
     private final KitHost<?> host;

@@ -1,6 +1,6 @@
 /**
- * The implementation of {@link dev.muster.sharding.EntityKit}, which runs one entity on a simulated node. The classes here
- * stand in for the test and for all other entities.
+ * The implementation of {@link dev.muster.sharding.EntityKit}, which runs one entity on a simulated node. The classes
+ * here stand in for the test and for all other entities.
  */
 @NullMarked
 package dev.muster.sharding.testkit;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * other type. Each call gets a virtual thread on JDK 21 and later; before that, calls queue for a bounded pool. Thread
  * safe.
  */
-public final class BlockingCalls {
+public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
     /** The limit on running and queued calls together. */
     static final int MAX_CALLS = 10_000;
 
@@ -79,6 +79,7 @@ public final class BlockingCalls {
      * @return an action that interrupts the call, or prevents it if it has not begun
      * @throws Overloaded if the type has {@value #MAX_CALLS} calls in progress, or the node has stopped
      */
+    @Override
     public Runnable start(Runnable work) {
         if (isStopped) {
             throw new Overloaded("The node has stopped, so the blocking call of " + typeName + " was not made");

@@ -88,10 +88,6 @@ public final class EntityThreads implements Extension, EntityExecutor {
     }
 
     @Override
-    public Runnable startBlockingCall(String typeName, Runnable call) {
-        return blockingCalls(typeName).start(call);
-    }
-
     public BlockingCalls blockingCalls(String typeName) {
         return blockingCalls.computeIfAbsent(
                 typeName, name -> new BlockingCalls(name, limits.callThreads(), classLoader));

@@ -20,8 +20,9 @@ import org.springframework.test.context.MergedContextConfiguration;
 import org.springframework.test.context.TestContextAnnotationUtils;
 
 /**
- * Restricts the component scan of a {@link MusterTest} to entities and node customizers, and passes on whether a node starts. It registers itself as a
- * context customizer, because Spring Boot's annotation for exclude filters is in different packages in Boot 3 and 4.
+ * Restricts the component scan of a {@link MusterTest} to entities and node customizers, and passes on whether a node
+ * starts. It registers itself as a context customizer, because Spring Boot's annotation for exclude filters is in
+ * different packages in Boot 3 and 4.
  */
 final class MusterTestSlice extends TypeExcludeFilter implements ContextCustomizerFactory, ContextCustomizer {
     private static final TypeFilter ENTITY_FILTER = new AssignableTypeFilter(Entity.class);

@@ -30,6 +30,7 @@ class SliceWithoutNodeTest {
     private Prices prices;
 
     @MockitoBean(answers = Answers.RETURNS_MOCKS)
+    @SuppressWarnings("UnusedVariable") // Declaring the field is what replaces the bean.
     private Counters counters;
 
     @Autowired
