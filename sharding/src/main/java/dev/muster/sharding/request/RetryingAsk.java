@@ -74,6 +74,7 @@ public final class RetryingAsk<R> {
         attempt.whenComplete(this::onAttemptCompleted);
     }
 
+    @SuppressWarnings("NullAway") // The reply is null only if its type is Void.
     private void onAttemptCompleted(@Nullable R reply, @Nullable Throwable failure) {
         result.currentAttempt = null;
         if (failure == null) {
