@@ -32,6 +32,8 @@ class FeatureCombinationsTest {
 
         record SendAddAndRemindErase(String to) implements Request<Counter, Void> {}
 
+        record SendAdd(String to) implements Request<Counter, Void> {}
+
         record SendErase(String to) implements Request<Counter, Void> {}
 
         Counter(Doubles doubles) {
@@ -45,6 +47,10 @@ class FeatureCombinationsTest {
                 pipe(doubles.pipedStage, result -> new Add());
                 return done();
             });
+            on(
+                    SendAdd.class,
+                    send -> save(1).thenSend(entity(Counter.class, send.to()), new Add())
+                            .thenDone());
             on(Erase.class, erase -> forget().thenDone());
             on(EraseUnlessBroken.class, erase -> {
                 failIfBroken(doubles);
@@ -118,19 +124,20 @@ class FeatureCombinationsTest {
     }
 
     @Test
-    void an_erasure_completes_although_busy_entities_fill_the_capacity() {
+    void an_erasure_completes_although_querying_a_sender_exceeds_the_capacity() {
+        doubles.isBroken = false;
         try (ApplicationKit app = start(EntitySettings.defaults().withCapacity(1))) {
-            doubles.isBroken = false;
-            for (int index = 0; index < 20; index++) {
-                app.entity(Counter.class, "busy" + index).await(new Counter.PipeAdd());
+            // Some of the senders are on the same node as their receiver.
+            for (int index = 0; index < 10; index++) {
+                String receiver = "receiver" + index;
+                app.entity(Counter.class, "sender" + index).await(new Counter.SendAdd(receiver));
+                app.advance(Duration.ofSeconds(5));
+
+                app.entity(Counter.class, "eraser").await(new Counter.SendErase(receiver));
+                app.advance(Duration.ofSeconds(5));
+
+                assertThat(app.state(Counter.class, receiver)).isEqualTo(0);
             }
-            app.entity(Counter.class, "a").await(new Counter.SendAddAndRemindErase("b"));
-            app.advance(Duration.ofSeconds(5));
-
-            app.entity(Counter.class, "c").await(new Counter.SendErase("b"));
-            app.advance(Duration.ofMinutes(1));
-
-            assertThat(app.state(Counter.class, "b")).isEqualTo(0);
         }
     }
 }

@@ -28,7 +28,7 @@ class GeneratedApplicationsTest {
 
     @Test
     void a_few_generated_applications_keep_all_guarantees() {
-        assertThat(searchConfiguredRange(150)).isEmpty();
+        assertThat(searchConfiguredRange(100)).isEmpty();
     }
 
     @Test

@@ -25,8 +25,8 @@ final class EntityModel {
     /** All messages that the entity has stored, by receiver and in order. */
     final Map<Address, List<Input>> sent = new LinkedHashMap<>();
 
-    /** The number of the last input that took effect, for each {@link Input#orderedWith}. */
-    final Map<Object, Integer> lastCommittedInput = new HashMap<>();
+    /** The latest input that took effect, for each {@link Input#orderedWith}. */
+    final Map<Object, Input> lastCommittedInput = new HashMap<>();
 
     int generation;
 

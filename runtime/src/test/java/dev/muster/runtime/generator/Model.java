@@ -272,8 +272,7 @@ final class Model {
         require(!input.isRefused, "A refused request must have no effect", attempt);
         requireOnlyOutcome(attempt);
         if (input.orderedWith != null) {
-            Integer previous = entity.lastCommittedInput.put(input.orderedWith, input.number);
-            require(previous == null || previous <= input.number, "Inputs must take effect in order", input, previous);
+            requireInOrder(entity, input);
         }
         countIf(attempt.outcome == Outcome.WRITE && entity.generation > 0, RarePath.ID_REUSED);
         countIf(input.commits > 0 && input.channel == Channel.ONCE, RarePath.ONCE_RAN_AGAIN_AFTER_ERASURE);
@@ -288,6 +287,20 @@ final class Model {
         attempt.onCommit.forEach(Runnable::run);
         if (++input.commits == 1) {
             input.onFirstCommit.run();
+        }
+    }
+
+    private void requireInOrder(EntityModel entity, Input input) {
+        Input previous = entity.lastCommittedInput.getOrDefault(input.orderedWith, input);
+        if (previous.number <= input.number) {
+            entity.lastCommittedInput.put(input.orderedWith, input);
+        } else {
+            // Erasures leave no record in the inbox, so a sender that has lost their replies repeats all of them.
+            require(
+                    input.commits > 0 && input.erases() && previous.erases(),
+                    "Inputs must take effect in order",
+                    input,
+                    previous);
         }
     }
 

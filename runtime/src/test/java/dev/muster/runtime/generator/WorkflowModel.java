@@ -85,7 +85,7 @@ final class WorkflowModel {
         SagaProgress before = run.progress;
         run.progress = state.progress();
         model.countIf(run.progress.isStuck(), RarePath.WORKFLOW_STUCK);
-        model.countIf(run.progress.trouble().contains("has no step"), RarePath.WORKFLOW_AT_REMOVED_STEP);
+
         if (before.isFinished()) {
             model.require(before.phase() == run.progress.phase(), "A finished workflow must stay finished", run);
         } else if (run.progress.isFinished()) {

@@ -6,6 +6,7 @@ import dev.muster.runtime.generator.Action.Outcome;
 import dev.muster.runtime.generator.Action.Trouble;
 import dev.muster.runtime.generator.Flow.Plan;
 import dev.muster.runtime.generator.Input.Channel;
+import dev.muster.runtime.generator.WorkflowSpec.Step;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntityRef;
@@ -13,6 +14,7 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
@@ -99,9 +101,31 @@ final class Workload {
                 app.advance(random.delay());
             }
         }
+        Step removedStep = workflows.spec().removedStep();
+        if (removedStep != null) {
+            switchToReleaseWithout(removedStep);
+        }
         app.advance(random.delay());
         app.stopFaults();
         model.planRecoveryFailures(0);
+    }
+
+    private void switchToReleaseWithout(Step step) {
+        operateWorkflow(random.workflowId());
+        app.switchTo(releases.next());
+        for (String id : List.copyOf(workflows.ids())) {
+            observe(app.entity(Flow.class, id).ask(Flow.status()), status -> {
+                if (status.step().equals(step.name())) {
+                    model.count(RarePath.WORKFLOW_AT_REMOVED_STEP);
+                    model.require(
+                            status.phase() == WorkflowStatus.Phase.STUCK,
+                            "A workflow at a removed step must be stuck",
+                            id,
+                            status);
+                }
+            });
+        }
+        app.advance(Duration.ofMinutes(1));
     }
 
     private void performRandomOperation() {
