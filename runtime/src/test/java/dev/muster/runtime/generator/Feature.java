@@ -13,6 +13,7 @@ public enum Feature {
     REMEMBERED(0.25),
     SMALL_CAPACITY(0.3),
     SHORT_IDLE_TIME(0.4),
+    /** Sets a small limit. The kit has no router that holds messages, so the limit is never reached. */
     FEW_HELD_MESSAGES(0.15),
     SHORT_REPLY_RETENTION(0.4),
     FREQUENT_SNAPSHOTS(0.6),
