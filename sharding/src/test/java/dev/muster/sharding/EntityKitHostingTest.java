@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the promises of the {@code EntityKit} that the simulated node underneath does not keep by itself. */
 class EntityKitHostingTest {
+    @SuppressWarnings("StaticAssignmentOfThrowable") // The tests check that this very instance is the cause.
     private static final RuntimeException BUG = new IllegalStateException("a bug");
 
     private final CompletableFuture<Long> service = new CompletableFuture<>();

@@ -68,7 +68,7 @@ final class Chromium implements BeforeAllCallback, AfterEachCallback, AfterAllCa
         Page page = context.newPage();
         page.onPageError(complaints::add);
         page.onConsoleMessage(message -> {
-            // That connections to a killed node break is what we are here for.
+            // Broken connections to a killed node are expected.
             if (List.of("error", "warning").contains(message.type())
                     && !message.text().contains("net::ERR_")) {
                 complaints.add(message.text());

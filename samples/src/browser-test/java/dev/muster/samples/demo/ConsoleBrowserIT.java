@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console of one busy node, through a proxy. All that its users have named looks like HTML. */
+/** The console of one busy node, through a proxy. All user-supplied names look like HTML. */
 @Tag("slow")
 class ConsoleBrowserIT {
     private static final String TOKEN = "0123456789abcdef-token";
@@ -104,7 +104,7 @@ class ConsoleBrowserIT {
     }
 
     @Test
-    void a_wrong_token_is_told_and_the_counts_go_on() {
+    void a_wrong_token_is_reported_and_the_counts_keep_updating() {
         Page page = CHROMIUM.open(proxy.address("/console/"));
 
         unlock(page, "schlüssel ☃");
@@ -117,7 +117,7 @@ class ConsoleBrowserIT {
     }
 
     @Test
-    void the_page_says_that_it_has_lost_its_node_and_comes_back_after_a_503() {
+    void the_page_reports_a_lost_connection_and_recovers_after_a_503() {
         Page page = CHROMIUM.open(proxy.address("/console"));
         assertThat(page.locator("#connection")).containsText("Live");
 

@@ -24,27 +24,27 @@ class ConsoleFaultsBrowserIT {
 
     @BeforeEach
     void start(@TempDir Path folder) throws Exception {
-        cluster = new DemoCluster(folder, DemoNetwork.open(DemoNetwork.Choice.PROXY), DemoStore.FILE);
-        cluster.startThree();
+        cluster = new DemoCluster(folder, DemoNetwork.open(DemoNetwork.Mode.PROXY), DemoStore.FILE);
+        cluster.startInitialNodes();
     }
 
     @AfterEach
     void end() throws InterruptedException {
-        for (NodeProcess node : cluster.living()) {
+        for (DemoNodeProcess node : cluster.liveNodes()) {
             node.kill();
         }
         cluster.close();
     }
 
     @Test
-    void each_side_says_what_happens_when_a_node_is_cut_off_and_when_one_is_killed() throws Exception {
-        NodeProcess stays = cluster.living().get(0);
-        NodeProcess killed = cluster.living().get(1);
-        NodeProcess cut = cluster.living().get(2);
-        try (ReverseProxy proxy = new ReverseProxy(killed.up().join().page())) {
-            Page atStays = CHROMIUM.open(stays.up().join().page().resolve("/console"));
+    void both_sides_report_a_partition_and_a_killed_node() throws Exception {
+        DemoNodeProcess stays = cluster.liveNodes().get(0);
+        DemoNodeProcess killed = cluster.liveNodes().get(1);
+        DemoNodeProcess cut = cluster.liveNodes().get(2);
+        try (ReverseProxy proxy = new ReverseProxy(killed.startupFuture().join().page())) {
+            Page atStays = CHROMIUM.open(stays.startupFuture().join().page().resolve("/console"));
             Page atKilled = CHROMIUM.open(proxy.address("/console"));
-            Page atCut = CHROMIUM.open(cut.up().join().page().resolve("/console"));
+            Page atCut = CHROMIUM.open(cut.startupFuture().join().page().resolve("/console"));
             for (Page page : List.of(atStays, atKilled, atCut)) {
                 assertThat(page.locator("#reachable")).hasText("3 of 3");
                 assertThat(page.locator("#members")).containsText("link up · round trip");
@@ -63,13 +63,13 @@ class ConsoleFaultsBrowserIT {
                     decision.matcher(decisions(atStays) + decisions(atKilled)).find());
 
             cluster.network().heal();
-            cluster.startAgainThoseThatEndedByThemselves();
+            cluster.restartExitedNodes();
             assertThat(atStays.locator("#reachable")).hasText("3 of 3");
             killed.kill();
 
             assertThat(atKilled.locator("#connection")).hasText("No connection");
             assertIsGone(killed, atStays);
-            proxy.leadTo(stays.up().join().page());
+            proxy.leadTo(stays.startupFuture().join().page());
             assertThat(atKilled.locator("#node")).containsText(address(stays));
             assertThat(atKilled.locator("#lost")).isHidden();
             screenshot(atStays, "console.png");
@@ -77,7 +77,7 @@ class ConsoleFaultsBrowserIT {
         assertThat(CHROMIUM.complaints()).isEmpty();
     }
 
-    private static void assertIsGone(NodeProcess node, Page page) {
+    private static void assertIsGone(DemoNodeProcess node, Page page) {
         assertThat(page.locator("#timeline")).containsText(address(node) + " removed");
         assertThat(page.locator("#reachable")).hasText("2 of 2");
         assertThat(page.locator("#members")).not().containsText(address(node));
@@ -88,8 +88,8 @@ class ConsoleFaultsBrowserIT {
         return page.locator("#decisions").textContent();
     }
 
-    private static String address(NodeProcess node) {
-        return node.up().join().cluster();
+    private static String address(DemoNodeProcess node) {
+        return node.startupFuture().join().cluster();
     }
 
     private static void screenshot(Page page, String name) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page as people meet it: Debian's chromium, three node processes, and a kill. */
+/** Tests the demo page end to end with Debian's chromium, three node processes, and a kill. */
 @Tag("slow")
 class DemoBrowserIT {
     private static final double SOON_MILLIS = 60_000;
@@ -36,13 +36,13 @@ class DemoBrowserIT {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
-        cluster = new DemoCluster(folder, DemoNetwork.none("the test does not partition"), DemoStore.FILE);
-        cluster.startThree();
+        cluster = new DemoCluster(folder, DemoNetwork.plainLoopback("the test does not partition"), DemoStore.FILE);
+        cluster.startInitialNodes();
     }
 
     @AfterAll
     static void end() throws InterruptedException {
-        for (NodeProcess node : cluster.living()) {
+        for (DemoNodeProcess node : cluster.liveNodes()) {
             node.kill();
         }
         cluster.close();
@@ -50,8 +50,8 @@ class DemoBrowserIT {
 
     @Test
     void two_tabs_on_two_nodes_see_each_other_and_the_count_goes_on_when_the_owner_is_killed() throws Exception {
-        NodeProcess owner = awaitOwner();
-        NodeProcess other = cluster.living().stream()
+        DemoNodeProcess owner = awaitOwner();
+        DemoNodeProcess other = cluster.liveNodes().stream()
                 .filter(node -> node != owner)
                 .findFirst()
                 .orElseThrow();
@@ -71,14 +71,14 @@ class DemoBrowserIT {
             assertThat(page.locator("#nodes li.up")).hasCount(3, within(SOON_MILLIS));
         }
         Locator console = first.frameLocator("#console").locator("#node");
-        assertThat(console).containsText(owner.up().join().cluster());
+        assertThat(console).containsText(owner.startupFuture().join().cluster());
         screenshots(second);
 
         owner.kill();
 
         assertThat(first.locator("#served-text")).not().hasText("Served by " + owner.name(), textWithin(SOON_MILLIS));
         assertThat(first.locator("#served[data-state=live]")).hasCount(1, within(SOON_MILLIS));
-        assertThat(console).not().containsText(owner.up().join().cluster());
+        assertThat(console).not().containsText(owner.startupFuture().join().cluster());
         assertThat(first.frameLocator("#console").locator("#connection")).containsText("Live");
         assertThat(second.locator("#nodes li")).hasCount(2, within(FAILOVER_MILLIS));
         assertThat(second.locator("#visits-foot[data-state=settled]")).hasCount(1, within(FAILOVER_MILLIS));
@@ -96,7 +96,7 @@ class DemoBrowserIT {
     @Test
     void the_page_works_at_320_pixels_and_by_keyboard_alone() throws Exception {
         long visits = visits();
-        Page page = open(cluster.living().get(0));
+        Page page = open(cluster.liveNodes().get(0));
         page.setViewportSize(320, 640);
 
         Locator button = page.getByText("Add a visit");
@@ -118,20 +118,20 @@ class DemoBrowserIT {
     }
 
     private static long visits() throws InterruptedException {
-        return cluster.client(cluster.living().get(0)).visits().orElseThrow();
+        return cluster.client(cluster.liveNodes().get(0)).fetchVisits().orElseThrow();
     }
 
     /**
-     * The node that hosts visits and has for longer than the pause between two rebalances, so that it does not move it.
+     * Returns the owner of visits once it has been stable for longer than the interval between two rebalances.
      */
-    private NodeProcess awaitOwner() throws InterruptedException {
-        Optional<NodeProcess> owner = Optional.empty();
+    private DemoNodeProcess awaitOwner() throws InterruptedException {
+        Optional<DemoNodeProcess> owner = Optional.empty();
         long sinceNanos = System.nanoTime();
         long deadlineNanos = sinceNanos + PATIENCE_NANOS;
         while (System.nanoTime() - deadlineNanos < 0) {
-            // The question waits for an answer itself, so this is no busy loop.
-            cluster.client(cluster.living().get(0)).visits();
-            Optional<NodeProcess> now = cluster.owner();
+            // The request blocks until it is answered, so this is not a busy loop.
+            cluster.client(cluster.liveNodes().get(0)).fetchVisits();
+            Optional<DemoNodeProcess> now = cluster.findVisitsOwner();
             if (!now.equals(owner)) {
                 owner = now;
                 sinceNanos = System.nanoTime();
@@ -139,11 +139,11 @@ class DemoBrowserIT {
                 return owner.get();
             }
         }
-        throw new AssertionError("visits has no lasting owner, but " + owner.map(NodeProcess::name));
+        throw new AssertionError("visits has no lasting owner, but " + owner.map(DemoNodeProcess::name));
     }
 
-    private Page open(NodeProcess node) {
-        Page page = CHROMIUM.open(node.up().join().page());
+    private Page open(DemoNodeProcess node) {
+        Page page = CHROMIUM.open(node.startupFuture().join().page());
         assertThat(page.locator("#served-text")).hasText("Served by " + node.name(), textWithin(SOON_MILLIS));
         return page;
     }

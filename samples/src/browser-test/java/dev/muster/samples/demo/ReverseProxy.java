@@ -16,16 +16,16 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Stands before a node as nginx does by default: under another name and a prefix, with the node's address for a Host.
+ * Proxies a node as nginx does by default: under another name and a prefix, with the node address as the Host header.
  */
 final class ReverseProxy implements AutoCloseable {
     private static final String PREFIX = "/ops/node-1";
 
     enum Mode {
         PASSING,
-        /** Sends an answer only when it is whole. */
+        /** Buffers each response until it is complete. */
         BUFFERING,
-        /** Ends what is under way, and answers 503. */
+        /** Closes open responses, and responds to new requests with 503. */
         UNAVAILABLE
     }
 
@@ -45,7 +45,7 @@ final class ReverseProxy implements AutoCloseable {
         server.start();
     }
 
-    /** A browser takes every name below localhost for this machine. */
+    /** A browser resolves every subdomain of localhost to this machine. */
     URI address(String path) {
         return URI.create("http://ops.localhost:" + server.getAddress().getPort() + PREFIX + path);
     }
@@ -73,7 +73,9 @@ final class ReverseProxy implements AutoCloseable {
             }
             HttpRequest.Builder request = HttpRequest.newBuilder(node.resolve(target));
             for (String name : List.of("Authorization", "Origin")) {
-                exchange.getRequestHeaders().getOrDefault(name, List.of()).forEach(value -> request.header(name, value));
+                exchange.getRequestHeaders()
+                        .getOrDefault(name, List.of())
+                        .forEach(value -> request.header(name, value));
             }
             pass(client.send(request.build(), HttpResponse.BodyHandlers.ofInputStream()), exchange);
         } catch (InterruptedException closing) {
@@ -83,7 +85,9 @@ final class ReverseProxy implements AutoCloseable {
 
     private void pass(HttpResponse<InputStream> answer, HttpExchange exchange) throws IOException {
         for (String name : List.of("Content-Type", "Content-Security-Policy", "X-Content-Type-Options")) {
-            answer.headers().firstValue(name).ifPresent(value -> exchange.getResponseHeaders().set(name, value));
+            answer.headers()
+                    .firstValue(name)
+                    .ifPresent(value -> exchange.getResponseHeaders().set(name, value));
         }
         try (InputStream body = answer.body()) {
             byte[] held = mode == Mode.BUFFERING ? body.readAllBytes() : new byte[0];
