@@ -30,7 +30,7 @@ import java.util.random.RandomGenerator;
  *     app.entity(Account.class, "a").await(new Deposit(1000));
  *     app.injectFaults();
  *     app.entity(Transfer.class, "1").once("start").ask(Transfer.start(new Plan("a", "b", 300)));
- *     app.advance(Duration.ofDays(1));
+ *     app.advance(Duration.ofDays(1)); // Faults strike here.
  *     app.settle();
  *     assertThat(balance(app, "a") + balance(app, "b")).isEqualTo(1000);
  * });
@@ -95,7 +95,7 @@ public final class ApplicationKit implements AutoCloseable {
      * @param node returns the application's builder; it is called for each run
      * @return how often each kind of fault was injected, which shows whether the scenario exercises anything
      * @throws AssertionError for the first seed that fails, with the seed, a shortened trace and a Mermaid sequence
-     *     diagram. To debug it, pass the seed to {@link #of}
+     *     diagram. To debug it, pass the seed to {@link #of}. Also thrown if the scenario calls {@link #injectFaults}, but 20 or more seeds inject no fault into the running application
      */
     public static Map<InjectedFault, Long> explore(int seeds, Supplier<Node.Builder> node, Scenario scenario) {
         return explore(seeds, node, Function.identity(), (builder, app) -> scenario.run(app));
@@ -278,7 +278,7 @@ public final class ApplicationKit implements AutoCloseable {
         return run.random();
     }
 
-    /** Returns the messages, commits and faults so far, one per line. A long trace is cut to its faults and its end. */
+    /** Returns the messages, commits and faults so far, one per line. The kit keeps the latest 100,000 steps. */
     public String trace() {
         return TraceFormat.toText(run.cluster().trace());
     }

@@ -30,6 +30,9 @@ public final class SeedExplorer {
     /** Later seeds are repeated at this interval, because they reach code that the first ones do not. */
     private static final int REPEAT_INTERVAL = 50;
 
+    /** With fewer seeds than this, a scenario may meet no fault by chance. */
+    private static final int MIN_SEEDS_TO_EXPECT_FAULT = 20;
+
     private static final String NOT_REPEATABLE =
             "Running the seed again gave a different result, so the application or the"
                     + " test depends on something that the kit does not control: the wall clock (use now() in an entity), random"
@@ -49,6 +52,8 @@ public final class SeedExplorer {
     private record Result(
             Trace trace,
             List<FaultInjector.Strike> strikes,
+            boolean requestsFaults,
+            boolean hasRunWithFaults,
             String unfinishedWork,
             @Nullable Throwable failure) {
         boolean repeats(Result other) {
@@ -80,12 +85,14 @@ public final class SeedExplorer {
     /**
      * Runs {@code count} consecutive seeds, and returns how often each kind of fault was injected.
      *
-     * @throws AssertionError for the first seed that fails or does not repeat
+     * @throws AssertionError for the first seed that fails or does not repeat, or if many seeds requested faults and met none
      */
     public Map<InjectedFault, Long> explore(long firstSeed, int count) {
         Map<InjectedFault, Long> counts = new EnumMap<>(InjectedFault.class);
         Arrays.stream(InjectedFault.values()).forEach(kind -> counts.put(kind, 0L));
         Result first = null;
+        boolean requestsFaults = false;
+        boolean hasMetFault = false;
         for (int index = 0; index < count; index++) {
             long seed = firstSeed + index;
             Result result = run(seed, strike -> true);
@@ -100,13 +107,25 @@ public final class SeedExplorer {
                 throw report(
                         seed,
                         shortest,
-                        "The run below needs " + shortest.strikes().size() + " of the seed's "
-                                + result.strikes().size() + " faults.");
+                        result.strikes().isEmpty()
+                                ? "The run has no faults."
+                                : "The run below needs " + shortest.strikes().size() + " of the seed's "
+                                        + result.strikes().size() + " faults.");
             }
+            requestsFaults |= result.requestsFaults();
+            // Sending a request can lose or delay it even if the application never runs with faults.
+            hasMetFault |= result.hasRunWithFaults() && !result.strikes().isEmpty();
             result.strikes().forEach(strike -> counts.merge(strike.kind(), 1L, Long::sum));
         }
         if (first != null && count > REPEATED_SEEDS) {
             requireRepeatable(firstSeed, first); // By now, even a clock that is read in whole seconds may differ.
+        }
+        if (requestsFaults && count >= MIN_SEEDS_TO_EXPECT_FAULT && !hasMetFault) {
+            throw new AssertionError(
+                    "The scenario calls injectFaults, but none of its " + count + " seeds injected a fault"
+                            + " into the running application. settle() stops the faults before it runs anything, so call advance(...)"
+                            + " between injectFaults(...) and settle(). Also check that the requested kinds can occur:"
+                            + " NEXT_RELEASE needs nextRelease(...), and a rare kind may need more seeds");
         }
         return Collections.unmodifiableMap(counts);
     }
@@ -128,7 +147,13 @@ public final class SeedExplorer {
         } catch (Throwable thrown) { // A scenario may throw anything, and its seed must be reported.
             failure = thrown;
         }
-        Result result = new Result(run.cluster().trace(), run.cluster().faults().injected(), unfinishedWork, failure);
+        Result result = new Result(
+                run.cluster().trace(),
+                run.cluster().faults().injected(),
+                run.cluster().faults().wasEnabled(),
+                run.hasRunWithFaults(),
+                unfinishedWork,
+                failure);
         if (run.wasBlocked()) {
             throw report(seed, result, "The run was not repeated or shortened, because it blocks.");
         }

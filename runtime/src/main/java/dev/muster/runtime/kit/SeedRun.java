@@ -28,6 +28,7 @@ public final class SeedRun implements AutoCloseable {
     private final BlockedThreadWatchdog watchdog;
     private boolean isCheckingInvariants;
     private boolean hasNotedHeldUpWait;
+    private boolean hasRunWithFaults;
     private boolean addsTraceToFailures;
 
     /** Starts a run that skips the faults for which {@code isAllowed} is false. */
@@ -87,6 +88,7 @@ public final class SeedRun implements AutoCloseable {
 
     private void afterStep() {
         watchdog.throwIfBlocked();
+        hasRunWithFaults |= cluster.faults().isEnabled();
         if (!hasNotedHeldUpWait && cluster.scheduler().isAnyWaitHeldUp()) {
             hasNotedHeldUpWait = true;
             cluster.trace()
@@ -147,6 +149,11 @@ public final class SeedRun implements AutoCloseable {
                         .map(item -> "  " + LogSanitizer.sanitize(item))
                         .collect(Collectors.joining("\n"))
                 + (work.size() > MAX_LISTED_WORK ? "\n  and " + (work.size() - MAX_LISTED_WORK) + " more" : "");
+    }
+
+    /** Returns whether the application has taken a step while faults were enabled. */
+    boolean hasRunWithFaults() {
+        return hasRunWithFaults;
     }
 
     /** Returns whether application code has blocked the thread, in which case another run would be just as slow. */

@@ -13,11 +13,11 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /**
- * Formats a trace for people. A long trace is shortened to its faults, the entries around each fault, and its end.
+ * Formats a trace for people. In a failure report, a long trace is shortened to its faults, the entries around each fault, and its end.
  * Text from the application is escaped, so that it can neither forge a line nor break a diagram.
  */
 public final class TraceFormat {
-    /** A trace of up to this many entries is shown whole. A longer one is cut to about this many. */
+    /** A report shows a trace of up to this many entries whole. A longer one is cut to about this many. */
     private static final int MAX_ENTRIES = 120;
 
     private static final int ENTRIES_AROUND_FAULT = 6;
@@ -26,23 +26,32 @@ public final class TraceFormat {
 
     private TraceFormat() {}
 
-    /** Returns the trace as text, followed by its diagram. */
+    /** Returns the shortened trace as text, followed by its diagram. */
     static String toReport(Trace trace) {
-        return toText(trace) + "\n" + toMermaid(trace);
+        return toText(trace, MAX_ENTRIES) + "\n" + toMermaid(trace, MAX_ENTRIES);
     }
 
-    /** Returns one line for each entry that is shown. */
+    /** Returns one line for each entry that the trace has kept. */
     public static String toText(Trace trace) {
+        return toText(trace, Integer.MAX_VALUE);
+    }
+
+    private static String toText(Trace trace, int maxEntries) {
         StringBuilder text = new StringBuilder();
         forEachShown(
                 trace,
+                maxEntries,
                 entry -> text.append(toLine(entry)).append('\n'),
                 omitted -> text.append("               ... ").append(omitted).append(" steps omitted\n"));
         return text.toString();
     }
 
-    /** Returns a Mermaid sequence diagram of the entries that are shown. */
+    /** Returns a Mermaid sequence diagram of the entries that the trace has kept. */
     public static String toMermaid(Trace trace) {
+        return toMermaid(trace, Integer.MAX_VALUE);
+    }
+
+    private static String toMermaid(Trace trace, int maxEntries) {
         Map<String, String> aliases = new LinkedHashMap<>(Map.of(Trace.TEST, "p0"));
         Function<String, String> aliasOf = name -> {
             aliases.putIfAbsent(name, "p" + aliases.size());
@@ -51,6 +60,7 @@ public final class TraceFormat {
         StringBuilder steps = new StringBuilder();
         forEachShown(
                 trace,
+                maxEntries,
                 entry -> {
                     String from = aliasOf.apply(entry.from());
                     String to = aliasOf.apply(entry.to());
@@ -87,11 +97,14 @@ public final class TraceFormat {
         return ".";
     }
 
-    private static void forEachShown(Trace trace, Consumer<Trace.Entry> onEntry, LongConsumer onOmitted) {
-        List<Trace.Entry> entries = trace.entries();
+    private static void forEachShown(
+            Trace trace, int maxEntries, Consumer<Trace.Entry> onEntry, LongConsumer onOmitted) {
+        List<Trace.Entry> entries = ConsumerTraceFilter.apply(trace.entries());
         BitSet shown = new BitSet();
-        shown.set(entries.size() <= MAX_ENTRIES ? 0 : entries.size() - ENTRIES_AT_END, entries.size());
-        for (int index = 0; index < entries.size() && shown.cardinality() < MAX_ENTRIES; index++) {
+        shown.set(entries.size() <= maxEntries ? 0 : entries.size() - ENTRIES_AT_END, entries.size());
+        for (int index = 0;
+                entries.size() > maxEntries && index < entries.size() && shown.cardinality() < maxEntries;
+                index++) {
             if (entries.get(index).kind() == Trace.Kind.FAULT) {
                 shown.set(
                         Math.max(0, index - ENTRIES_AROUND_FAULT),

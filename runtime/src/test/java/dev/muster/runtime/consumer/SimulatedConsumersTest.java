@@ -328,6 +328,20 @@ class SimulatedConsumersTest {
     }
 
     @Test
+    void the_trace_shows_the_faults_of_a_consumer_but_not_its_bookkeeping() {
+        List<String> traces = new ArrayList<>();
+
+        ApplicationKit.explore(3, SimulatedConsumersTest::billingShop, app -> {
+            addUnderFaults(app, InjectedFault.STORE_FAILURE);
+            traces.add(app.trace());
+        });
+
+        assertThat(String.join("", traces))
+                .contains("FAULT at consumer [bills]: a write fails", "consumer [bills] -> Bill [all]")
+                .doesNotContain("muster-consumer", "muster-forwarder", "Wake[", "OffsetState");
+    }
+
+    @Test
     void the_same_seed_gives_the_same_trace() {
         List<String> traces = new ArrayList<>();
         for (int run = 0; run < 2; run++) {
@@ -337,7 +351,9 @@ class SimulatedConsumersTest {
             }
         }
 
-        assertThat(traces.get(1)).contains("Add to Bill [all]").isEqualTo(traces.get(0));
+        assertThat(traces.get(1))
+                .contains("consumer [bills] -> Bill [all]: Add[")
+                .isEqualTo(traces.get(0));
     }
 
     @Test

@@ -43,7 +43,8 @@ import org.slf4j.Logger;
 public final class WakeupScheduleActor extends AbstractPersistentActor {
     private static final Logger LOG = OneLineLogger.of(WakeupScheduleActor.class);
     private static final Duration MIN_TICK_DELAY = Duration.ofMillis(20);
-    private static final Duration MAX_TICK_DELAY = Duration.ofMinutes(1);
+    /** The longest time between ticks while permits are held, because a tick releases those that have expired. */
+    private static final Duration PERMIT_CHECK_INTERVAL = Duration.ofMinutes(1);
     /**
      * Reschedules are buffered for this long and then written together. Losing them causes at most an unnecessary
      * activation.
@@ -279,8 +280,8 @@ public final class WakeupScheduleActor extends AbstractPersistentActor {
         long nextMillis = schedule.nextWakeupMillis();
         if (nextMillis != WakeupSchedule.NEVER) {
             long delayMillis = Math.max(MIN_TICK_DELAY.toMillis(), nextMillis - platform.currentTimeMillis());
-            tickTimer =
-                    sendToSelfAfter(Duration.ofMillis(Math.min(delayMillis, MAX_TICK_DELAY.toMillis())), Signal.TICK);
+            Duration maxDelay = heldPermits > 0 ? PERMIT_CHECK_INTERVAL : platform.clockCheckInterval();
+            tickTimer = sendToSelfAfter(Duration.ofMillis(Math.min(delayMillis, maxDelay.toMillis())), Signal.TICK);
         }
     }
 

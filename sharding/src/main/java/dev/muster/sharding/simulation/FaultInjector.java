@@ -37,6 +37,7 @@ public final class FaultInjector {
     private final Map<InjectedFault, Double> rates = new EnumMap<>(InjectedFault.class);
     private final Map<Decision, Integer> decisionCounts = new HashMap<>();
     private final List<Strike> strikes = new ArrayList<>();
+    private boolean wasEnabled;
 
     /** One fault: its kind, what it hit, and which of that subject's opportunities it was. */
     public record Strike(InjectedFault kind, String subject, int opportunity) {}
@@ -51,6 +52,7 @@ public final class FaultInjector {
 
     /** Enables a subset of {@code kinds} that depends on the seed and is not empty, and disables all other kinds. */
     public void enableSomeOf(List<InjectedFault> kinds) {
+        wasEnabled = true;
         rates.clear();
         int certain = (int) (draw("certain kind", "") * kinds.size());
         for (int index = 0; index < kinds.size(); index++) {
@@ -60,6 +62,15 @@ public final class FaultInjector {
                 rates.put(kind, WIDE_FAULTS.contains(kind) ? rate * WIDE_FAULT_FACTOR : rate);
             }
         }
+    }
+
+    public boolean isEnabled() {
+        return !rates.isEmpty();
+    }
+
+    /** Returns whether faults have been enabled at any time. */
+    public boolean wasEnabled() {
+        return wasEnabled;
     }
 
     public void disableAll() {

@@ -23,6 +23,7 @@ import dev.muster.sharding.entity.OutboxSender;
 import dev.muster.sharding.request.AskRegistry;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.PendingAsk;
+import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.routing.EntityGateway;
 import dev.muster.sharding.routing.ShardedRef;
 import dev.muster.sharding.storage.RebuildLimiter;
@@ -315,6 +316,11 @@ public final class SimulatedNode
     }
 
     @Override
+    public void onEntityFailed(Throwable cause, ReplyTo caller) {
+        cluster.trace().addNote(currentParticipant(), () -> "fails with " + cause);
+    }
+
+    @Override
     public void deliverCallOutcome(
             EntityName workflow,
             String step,
@@ -323,10 +329,13 @@ public final class SimulatedNode
             BiConsumer<@Nullable Object, @Nullable Throwable> receiver) {
         String caller = workflow.type() + " [" + workflow.id() + "]";
         cluster.runOnKitThread("completed the call of " + caller + " at the step [" + step + "]", () -> {
+            EntityTypeContext typeContext =
+                    Objects.requireNonNull(gateways.get(workflow.type())).typeContext();
+            Supplier<String> call = new StoredEntity(cluster.store(), typeContext, workflow.id()).describeCall(step);
             cluster.trace()
                     .addNote(
                             caller,
-                            () -> "calls a service at the step [" + step + "], which "
+                            () -> call.get() + ", which "
                                     + (failure == null ? "returns " + value : "fails with " + failure));
             boolean isLost = failure == null && cluster.faults().strikes(InjectedFault.LOST_CALL_RESULT, caller);
             if (isLost) {

@@ -4,6 +4,7 @@ import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.delivery.DeliveryState;
 import dev.muster.sharding.entity.EntityTypeContext;
 import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
 import dev.muster.sharding.saga.WorkflowState;
 import dev.muster.sharding.storage.StoredDeliveryState;
@@ -13,6 +14,7 @@ import dev.muster.sharding.storage.TypeStorage;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * What one entity has committed to a {@link SimulatedStore}, read without activating the entity or affecting the
@@ -63,13 +65,27 @@ public final class StoredEntity {
         return state;
     }
 
+    /** Describes a workflow's call for the trace. The state that is stored now shows whether it is a compensation. */
+    Supplier<String> describeCall(String step) {
+        Object current = data.state().orElse(null);
+        return () -> {
+            boolean isCompensation = current instanceof StoredState stored
+                    && typeContext.protocol().decodeState(stored.state()) instanceof WorkflowState<?> workflow
+                    && workflow.progress().phase() == SagaPhase.UNDOING
+                    && workflow.progress().step().equals(step);
+            return "calls a service " + (isCompensation ? "to compensate" : "at") + " the step [" + step + "]";
+        };
+    }
+
     /** Describes the saving of a durable state for the trace. */
     static String describeState(Object state) {
         if (!(state instanceof WorkflowState<?> workflow)) {
             return "saves " + state;
         }
         SagaProgress progress = workflow.progress();
-        return "is " + progress.phase() + (progress.step().isEmpty() ? "" : " at the step [" + progress.step() + "]")
-                + (progress.trouble().isEmpty() ? "" : " after a failure: " + progress.trouble());
+        return "is " + (progress.isStuck() ? "STUCK" : progress.phase().name())
+                + (progress.step().isEmpty() ? "" : " at the step [" + progress.step() + "]")
+                + (progress.trouble().isEmpty() ? "" : " after a failure: " + progress.trouble())
+                + (progress.undoBecause().isEmpty() ? "" : " (reason for undoing: " + progress.undoBecause() + ")");
     }
 }

@@ -16,7 +16,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +44,8 @@ public final class UnfinishedWork {
 
     private final SimulatedCluster cluster;
     private final SortedSet<String> descriptions = new TreeSet<>();
+    /** The last failure for some descriptions. It is kept apart, because a message that changes is not progress. */
+    private final Map<String, String> lastFailures = new HashMap<>();
     /** The time of the latest pause, timeout or retry that a workflow is waiting for. */
     private long waitsUntilMillis;
 
@@ -58,7 +62,13 @@ public final class UnfinishedWork {
 
     /** Describes the work that is under way now. */
     public static List<String> describe(SimulatedCluster cluster) {
-        return List.copyOf(new UnfinishedWork(cluster).descriptions);
+        return new UnfinishedWork(cluster).describeWithFailures();
+    }
+
+    private List<String> describeWithFailures() {
+        return descriptions.stream()
+                .map(work -> lastFailures.containsKey(work) ? work + ". Last failure: " + lastFailures.get(work) : work)
+                .toList();
     }
 
     /** Advances virtual time until all work has finished or stopped changing, and describes the work that is left. */
@@ -69,11 +79,11 @@ public final class UnfinishedWork {
         for (int changes = 0; changes < MAX_CHANGES && !work.descriptions.isEmpty(); changes++) {
             UnfinishedWork next = work.runUntilChanged();
             if (next == null) {
-                break;
+                return describe(cluster);
             }
             work = next;
         }
-        return List.copyOf(work.descriptions);
+        return work.describeWithFailures();
     }
 
     /** Returns the work once some of this work has finished, or null if none ever does. Polls at growing intervals. */
@@ -154,13 +164,20 @@ public final class UnfinishedWork {
         if (progress.isFinished() || progress.phase() == SagaPhase.NEW) {
             return;
         }
-        String activity = switch (progress.awaited()) {
-            case VALUE -> "waits for a signal";
-            case TIME -> "pauses";
-            case NONE, ANSWER, CALL, RETRY -> progress.phase() == SagaPhase.UNDOING ? "is compensating" : "is running";
-        };
-        descriptions.add(
-                label + " " + activity + " at the step [" + progress.step() + "]" + describeFailures(progress));
+        String activity = progress.isStuck()
+                ? "is STUCK"
+                : switch (progress.awaited()) {
+                    case VALUE -> "waits for a signal";
+                    case TIME -> "pauses";
+                    case NONE, ANSWER, CALL, RETRY ->
+                        progress.phase() == SagaPhase.UNDOING ? "is compensating" : "is running";
+                };
+        String description =
+                label + " " + activity + " at the step [" + progress.step() + "]" + describeFailures(progress);
+        descriptions.add(description);
+        if (!progress.trouble().isEmpty()) {
+            lastFailures.put(description, progress.trouble());
+        }
         for (Reminder reminder : reminders) {
             if (reminder.dueMillis() > HORIZON_MILLIS) {
                 continue;

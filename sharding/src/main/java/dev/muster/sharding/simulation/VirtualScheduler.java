@@ -152,7 +152,10 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
         afterStep = action;
     }
 
-    /** Sets the wall clock. Timers are unaffected, because they measure elapsed time. */
+    /**
+     * Sets the wall clock. Timers are unaffected, because they measure elapsed time. A running wake-up schedule does not
+     * notice the jump (see {@link #clockCheckInterval}), so the caller must restart the nodes or handle wake-ups itself.
+     */
     public void setWallClock(Instant now) {
         wallClockOrigin = now.minusNanos(nowNanos);
     }
@@ -350,6 +353,12 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     @Override
     public Instant now() {
         return wallClockOrigin.plusNanos(nowNanos);
+    }
+
+    /** The wall clock never jumps by itself, so idle time can be skipped without checking it. */
+    @Override
+    public Duration clockCheckInterval() {
+        return MAX_DELAY;
     }
 
     @Override

@@ -26,6 +26,9 @@ public interface Platform {
 
     Instant now();
 
+    /** Returns how long code that waits for a wall-clock time may sleep before it checks whether the clock has jumped. */
+    Duration clockCheckInterval();
+
     /** Returns a generator that only the calling thread may use. */
     RandomGenerator random();
 
@@ -61,6 +64,11 @@ public interface Platform {
         @Override
         public Instant now() {
             return Instant.now();
+        }
+
+        @Override
+        public Duration clockCheckInterval() {
+            return Duration.ofMinutes(1);
         }
 
         @Override
