@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.stream.javadsl.Sink;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,6 +33,7 @@ class NullUpcastTest {
     private Path data;
 
     @Test
+    @Tag("slow")
     void a_state_whose_upcast_returns_null_is_reported_and_stays_stored() {
         try (Node node = start(FirstSafe.class, FirstSafe::new)) {
             node.entity(FirstSafe.class, "mine").await(new FirstSafe.Put(3));

@@ -21,6 +21,7 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -65,6 +66,7 @@ class FailingStoredWorkTest {
     }
 
     @Test
+    @Tag("slow")
     void a_message_that_keeps_failing_does_not_take_its_receiver_down() {
         AtomicInteger failures = new AtomicInteger();
         Run poison = run(receiver -> {

@@ -88,6 +88,7 @@ class MusterDowningTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_stops_when_its_downing_actor_fails() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(3, DOWNING + PROOF_ONLY);
 

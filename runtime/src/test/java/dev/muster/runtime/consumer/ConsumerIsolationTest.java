@@ -155,6 +155,7 @@ class ConsumerIsolationTest {
     }
 
     @Test
+    @Tag("slow")
     void an_existing_consumer_keeps_its_offsets_and_switches_to_stripes_on_reset() {
         AtomicInteger calls = new AtomicInteger();
         try (Node node =

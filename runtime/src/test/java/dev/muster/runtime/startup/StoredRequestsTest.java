@@ -154,6 +154,7 @@ class StoredRequestsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_type_can_be_dropped_only_when_none_of_its_workflows_is_running() {
         try (Node node = visits().start()) {
             node.entity(Visit.class, "v").await(Visit.start(new Visit.Plan(0)));

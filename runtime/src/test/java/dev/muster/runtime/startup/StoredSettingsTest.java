@@ -62,6 +62,7 @@ class StoredSettingsTest {
     }
 
     @Test
+    @Tag("slow")
     void the_shard_count_is_inferred_from_reminders_if_the_store_has_no_record_of_it() throws SQLException {
         storeReminders(8);
         deleteStates("muster settings|");

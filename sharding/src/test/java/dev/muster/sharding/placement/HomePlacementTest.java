@@ -135,6 +135,7 @@ final class HomePlacementTest {
     }
 
     @Test
+    @Tag("slow")
     void up_to_50_nodes_joining_moves_at_most_1_7_times_what_the_bound_forces() {
         for (int count = 3; count < 50; count++) {
             ShardMovement movement = ShardMovement.ofJoins(hosts -> owners(HomePlacement.of(hosts, SHARDS)), count, 10);

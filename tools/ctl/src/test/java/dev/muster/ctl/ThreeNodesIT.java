@@ -140,6 +140,7 @@ class ThreeNodesIT {
 
     @Test
     @Tag("slow")
+    @Tag("slow")
     void a_drained_process_exits_with_code_0_even_if_other_threads_are_running(@TempDir Path data) throws Exception {
         Path log = data.resolve("log");
         Process node = CtlRun.java("-cp", System.getProperty("java.class.path"), Shop.class.getName(), data.toString())

@@ -25,6 +25,7 @@ class LargeClusterTest {
     private static final Set<DowningRule> AS_IF_LARGE = EnumSet.of(DowningRule.SMALL_CLUSTERS_ASK_ALL);
 
     @Test
+    @Tag("slow")
     void an_idle_cluster_sends_fewer_messages_in_total_than_renewing_with_all_members_would() {
         DowningWorld world = world(NONE);
         long before = world.network.deliveredCount();
