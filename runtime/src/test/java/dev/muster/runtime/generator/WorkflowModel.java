@@ -23,6 +23,7 @@ final class WorkflowModel {
     private final Map<String, WorkflowRun> storedRuns = new TreeMap<>();
     private final Set<String> erasedIds = new HashSet<>();
     private final Set<String> skippedIds = new HashSet<>();
+    private final Set<String> undoRequestedIds = new HashSet<>();
     private final Set<String> usedKeys = new HashSet<>();
 
     WorkflowModel(Model model, ActionGenerator random) {
@@ -67,6 +68,10 @@ final class WorkflowModel {
         runs.stream().filter(run -> run.id.equals(id)).forEach(run -> run.mayHaveSkipped = true);
     }
 
+    void onUndoRequested(String id) {
+        undoRequestedIds.add(id);
+    }
+
     void onStored(String id, WorkflowState<?> state) {
         WorkflowRun previous = storedRuns.get(id);
         if (!(state.currentPlan() instanceof Plan plan)) {
@@ -89,7 +94,7 @@ final class WorkflowModel {
         if (before.isFinished()) {
             model.require(before.phase() == run.progress.phase(), "A finished workflow must stay finished", run);
         } else if (run.progress.isFinished()) {
-            run.onFinished(plan);
+            run.onFinished(plan, before.hasUnstoredResult() && undoRequestedIds.contains(id) ? before.step() : "");
         }
     }
 

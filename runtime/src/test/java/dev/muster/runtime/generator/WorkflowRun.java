@@ -202,8 +202,12 @@ final class WorkflowRun {
         }
     }
 
-    /** Checks the effects of a run that has just finished with this plan. */
-    void onFinished(Plan plan) {
+    /**
+     * Checks the effects of a run that has just finished with this plan.
+     *
+     * @param discardedStep the step whose unstorable result an operator's undo may have discarded, or empty
+     */
+    void onFinished(Plan plan, String discardedStep) {
         model.count(progress.phase() == SagaPhase.DONE ? RarePath.WORKFLOW_DONE : RarePath.WORKFLOW_UNDONE);
         for (Step step : steps) {
             if (progress.phase() == SagaPhase.UNDONE) {
@@ -213,6 +217,7 @@ final class WorkflowRun {
                 requireOfSaga(
                         !step.keepsResult()
                                 || plan.kept().contains(step.index())
+                                || step.name().equals(discardedStep)
                                 || (step.equals(removedStep) && !isDone(step)),
                         "A result is lost",
                         step);

@@ -265,6 +265,7 @@ final class Workload {
         } else if (workflows.spec().hasSignal() && random.chance(0.5)) {
             signal(current);
         } else if (random.sometimes(Feature.WORKFLOW_OPERATOR, 0.35)) {
+            workflows.onUndoRequested(id);
             observe(flow.ask(Flow.undo("planned")), status -> {});
         } else if (random.sometimes(Feature.WORKFLOW_OPERATOR, 0.4)) {
             observe(flow.ask(Flow.retry()), status -> {});
