@@ -140,6 +140,17 @@ class EntityKitHostingTest {
     }
 
     @Test
+    void a_pipe_that_completes_after_a_restart_reaches_the_new_instance() {
+        kit.ask(new Tally.Fetch());
+        kit.restart();
+
+        service.complete(5L);
+        kit.advance(Duration.ZERO);
+
+        assertThat(kit.state()).isEqualTo(5L);
+    }
+
+    @Test
     void the_factory_runs_once_for_each_activation() {
         kit.ask(new Tally.Add(1));
         kit.restart();

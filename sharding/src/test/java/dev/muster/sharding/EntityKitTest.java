@@ -106,6 +106,21 @@ class EntityKitTest {
     }
 
     @Test
+    void a_pipe_from_before_a_restart_does_not_reach_an_entity_that_was_erased_since() {
+        EntityKit<Diary> diary = EntityKit.of(Diary::new, "d");
+        Diary.LETTER.set(new CompletableFuture<>());
+        diary.ask(new Diary.AwaitLetter());
+        diary.restart();
+        diary.ask(new Diary.Burn());
+        diary.ask(new Diary.Write("new"));
+
+        Diary.LETTER.get().complete("of an old friend");
+        diary.advance(Duration.ZERO);
+
+        assertThat(diary.state()).isEqualTo(new Diary.Pages(List.of("new")));
+    }
+
+    @Test
     void an_erased_entity_restarts_without_its_timers_and_pipes() {
         EntityKit<Diary> diary = EntityKit.of(Diary::new, "d");
         Diary.LETTER.set(new CompletableFuture<>());

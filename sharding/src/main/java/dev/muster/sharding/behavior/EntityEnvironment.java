@@ -69,4 +69,12 @@ public interface EntityEnvironment {
      * Is called with a handler's effect before it is encoded. An exception fails the handler, and nothing is stored.
      */
     default void checkEffect(BehaviorOutput effect) {}
+
+    /**
+     * Offers the mailbox message of a completed pipe to the host, and returns whether the host has taken it over.
+     * Otherwise it goes to the activation that started the pipe. Thread safe.
+     */
+    default boolean tryRedirectPipeResult(Object message) {
+        return false;
+    }
 }

@@ -29,7 +29,8 @@ record NodePipeSink(
         if (span != null) {
             span.end(Result.SUCCESS, null);
         }
-        if (!activation.tell(new Piped(instance, request, ObservedActivity.traceContextOf(span)))) {
+        Piped result = new Piped(instance, request, ObservedActivity.traceContextOf(span));
+        if (!entities.typeContext().environment().tryRedirectPipeResult(result) && !activation.tell(result)) {
             entities.counters().undeliveredRequests.increment();
         }
     }

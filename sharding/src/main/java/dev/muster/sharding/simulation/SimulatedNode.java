@@ -73,7 +73,7 @@ public final class SimulatedNode
 
     private final Executor executor = this::submit;
     private final Set<String> retiredTypes;
-    private boolean isRunning = true;
+    private volatile boolean isRunning = true;
     private @Nullable RunningEntity currentEntity;
 
     SimulatedNode(SimulatedCluster cluster, int index, long uid, SimulatedApplication application) {

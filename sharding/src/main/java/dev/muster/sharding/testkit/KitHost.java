@@ -80,6 +80,7 @@ public final class KitHost<E extends Entity<E>> {
     private @Nullable EntityException failure;
 
     private int failuresInCall;
+    private int erasureCount;
 
     /**
      * Creates and activates the entity.
@@ -412,6 +413,8 @@ public final class KitHost<E extends Entity<E>> {
     /** The services of the node, except that other entities are stubs and failures reach the test. */
     private final class Environment implements EntityEnvironment {
         private final SimulatedNode node;
+        /** The kit's count of erasures while this node was running. */
+        private int knownErasureCount = erasureCount;
 
         Environment(SimulatedNode node) {
             this.node = node;
@@ -431,7 +434,20 @@ public final class KitHost<E extends Entity<E>> {
 
         @Override
         public StuckWorkflows stuckWorkflows() {
-            return node.stuckWorkflows();
+            // A call from before a restart leaves its result here for the workflow's new instance.
+            return (node.isRunning() || cluster.runningNodes().isEmpty() ? node : node()).stuckWorkflows();
+        }
+
+        /** Passes on the result of a pipe from before a restart, which keeps the test's stages alive. */
+        @Override
+        public boolean tryRedirectPipeResult(Object message) {
+            if (node.isRunning()) {
+                return false;
+            }
+            enqueue(() -> findActivation()
+                    .filter(active -> knownErasureCount == erasureCount)
+                    .ifPresent(active -> active.tell(message)));
+            return true;
         }
 
         @Override
@@ -456,6 +472,8 @@ public final class KitHost<E extends Entity<E>> {
                 persist.events().forEach(event -> protocol.decodeEvent(protocol.encodeEvent(event)));
             } else if (effect instanceof BehaviorOutput.Save save) {
                 protocol.decodeState(protocol.encodeState(save.state()));
+            } else if (effect instanceof BehaviorOutput.Erase) {
+                knownErasureCount = ++erasureCount;
             }
         }
 
