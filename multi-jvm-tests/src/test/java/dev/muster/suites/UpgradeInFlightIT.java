@@ -29,7 +29,7 @@ class UpgradeInFlightIT {
     }
 
     @Test
-    @Tag("smoke")
+    @Tag("slow")
     @ClusterTest(
             nodes = 2,
             setup = WorkInFlight.Setup.class,

@@ -52,6 +52,7 @@ class ThreeNodesIT {
     }
 
     @Test
+    @Tag("slow")
     @ClusterTest(
             nodes = 3,
             setup = Shop.class,
@@ -139,7 +140,6 @@ class ThreeNodesIT {
     }
 
     @Test
-    @Tag("slow")
     @Tag("slow")
     void a_drained_process_exits_with_code_0_even_if_other_threads_are_running(@TempDir Path data) throws Exception {
         Path log = data.resolve("log");
