@@ -34,10 +34,12 @@
     <module>sharding</module>
     <module>crdt</module>
     <module>test-support/cassandra-server</module>
+    <module>test-support/postgresql-server</module>
     <module>persistence</module>
     <module>runtime</module>
     <module>packaging/core</module>
     <module>packaging/sqlite</module>
+    <module>packaging/postgresql</module>
     <module>packaging/cassandra</module>
     <module>packaging/archetype</module>
     <module>integrations/micrometer</module>
@@ -92,6 +94,7 @@
     <pekko.version>1.7.0</pekko.version>
     <picocli.version>4.7.7</picocli.version>
     <playwright.version>1.62.0</playwright.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <reactive-streams.version>1.0.4</reactive-streams.version>
     <scala.binary.version>2.13</scala.binary.version>
     <scala.version>2.13.18</scala.version>
@@ -220,6 +223,11 @@
       </dependency>
       <dependency>
         <groupId>dev.muster</groupId>
+        <artifactId>muster-postgresql-server</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
         <artifactId>muster-runtime</artifactId>
         <version>${revision}</version>
       </dependency>
@@ -279,6 +287,18 @@
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.postgresql</groupId>
+        <artifactId>postgresql</artifactId>
+        <version>${postgresql.version}</version>
+        <exclusions>
+          <!-- Contains only annotations, which the driver does not need at run time. -->
+          <exclusion>
+            <groupId>org.checkerframework</groupId>
+            <artifactId>checker-qual</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <!-- Pekko Streams and the Cassandra driver depend on different versions. -->
       <dependency>
@@ -839,6 +859,7 @@
                 <artifact>muster-deploy</artifact>
                 <artifact>muster-kotlin-sample</artifact>
                 <artifact>muster-parent</artifact>
+                <artifact>muster-postgresql-server</artifact>
                 <artifact>muster-samples</artifact>
               </excludeArtifacts>
             </configuration>

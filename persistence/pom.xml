@@ -34,6 +34,11 @@
       <groupId>dev.muster</groupId>
       <artifactId>muster-membership</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.muster</groupId>
+      <artifactId>muster-postgresql-server</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Parses the arguments of the store commands. Nodes never load it. -->
     <dependency>
       <groupId>info.picocli</groupId>
@@ -70,6 +75,10 @@
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

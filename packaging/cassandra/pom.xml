@@ -23,11 +23,15 @@
       <scope>test</scope>
     </dependency>
     <!-- Declared directly, not through muster-core: Maven picks the nearest declaration, so this path must be as
-         short as that of other artifacts, which include both drivers. -->
+         short as that of other artifacts, which include all drivers. -->
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-runtime</artifactId>
       <exclusions>
+        <exclusion>
+          <groupId>org.postgresql</groupId>
+          <artifactId>postgresql</artifactId>
+        </exclusion>
         <exclusion>
           <groupId>org.xerial</groupId>
           <artifactId>sqlite-jdbc</artifactId>

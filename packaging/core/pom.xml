@@ -26,6 +26,10 @@
           <artifactId>java-driver-core</artifactId>
         </exclusion>
         <exclusion>
+          <groupId>org.postgresql</groupId>
+          <artifactId>postgresql</artifactId>
+        </exclusion>
+        <exclusion>
           <groupId>org.xerial</groupId>
           <artifactId>sqlite-jdbc</artifactId>
         </exclusion>

@@ -18,7 +18,7 @@
 
   <dependencies>
     <!-- Declared directly, not through muster-core: Maven picks the nearest declaration, so this path must be as
-         short as that of other artifacts, which include both drivers. -->
+         short as that of other artifacts, which include all drivers. -->
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-runtime</artifactId>
@@ -26,6 +26,10 @@
         <exclusion>
           <groupId>org.apache.cassandra</groupId>
           <artifactId>java-driver-core</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.postgresql</groupId>
+          <artifactId>postgresql</artifactId>
         </exclusion>
       </exclusions>
     </dependency>

@@ -24,7 +24,7 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- Includes the drivers of both stores. muster-sqlite and muster-cassandra include one, muster-core none. -->
+    <!-- Includes all store drivers. muster-sqlite, muster-postgresql and muster-cassandra include one each. -->
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-runtime</artifactId>
