@@ -2,39 +2,39 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterTest;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the scenario of {@link ConsumersIT} against a private PostgreSQL server. Skipped if PostgreSQL is not installed.
  */
 @Tag("chaos")
 class ConsumersOnPostgresIT {
-    private static Postgres server;
+    private static PostgresqlServer server;
 
     @BeforeAll
-    static void start(@TempDir Path folder) throws IOException, InterruptedException, SQLException {
-        server = new Postgres(folder);
-        server.start();
+    static void start() throws IOException, SQLException {
+        PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
+        server = PostgresqlServer.start();
         Views.keepIn(server.url(), "postgres");
     }
 
     @AfterAll
-    static void stop() throws IOException, InterruptedException {
+    static void stop() {
         if (server != null) {
-            server.stop();
+            server.close();
         }
     }
 

@@ -11,12 +11,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class SqlConsumerOnMariaDbTest {
-    private static DatabaseServer server;
+    private static MariaDbServer server;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws IOException, InterruptedException {
-        server = new DatabaseServer(folder);
-        server.startMariaDb();
+        server = new MariaDbServer(folder);
+        server.start();
     }
 
     @AfterAll

@@ -4,40 +4,41 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.consumer.ConsumerTarget.BatchOutcome;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class SqlConsumerOnPostgresTest {
-    private static DatabaseServer server;
+    private static PostgresqlServer server;
 
     @BeforeAll
-    static void start(@TempDir Path folder) throws IOException, InterruptedException {
-        server = new DatabaseServer(folder);
-        server.startPostgres();
+    static void start() {
+        PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
+        server = PostgresqlServer.start("fsync=off");
     }
 
     @AfterAll
-    static void stop() throws InterruptedException {
-        server.stop();
+    static void stop() {
+        if (server != null) {
+            server.close();
+        }
     }
 
     @Nested
     class Utf8 extends PostgresContract {
         @Override
-        String newDatabase() throws SQLException {
+        String newDatabase() {
             return server.createDatabase("ENCODING 'UTF8' TEMPLATE template0");
         }
     }
@@ -45,7 +46,7 @@ class SqlConsumerOnPostgresTest {
     @Nested
     class Latin1 extends PostgresContract {
         @Override
-        String newDatabase() throws SQLException {
+        String newDatabase() {
             return server.createDatabase("ENCODING 'LATIN1' TEMPLATE template0");
         }
     }

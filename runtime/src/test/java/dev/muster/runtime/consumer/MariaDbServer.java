@@ -21,13 +21,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A PostgreSQL or MariaDB server that a test starts on a free loopback port. The test is skipped if the server is not
- * installed.
- */
-final class DatabaseServer {
-    private static final Path DEBIAN_POSTGRES = Path.of("/usr/lib/postgresql");
-    /** Both servers refuse to run as root, so in that case they are started as the user nobody. */
+/** A MariaDB server that a test starts on a free loopback port. The test is skipped if MariaDB is not installed. */
+final class MariaDbServer {
+    /** MariaDB refuses to run as root, so in that case it is started as the user nobody. */
     private static final boolean IS_ROOT = "root".equals(System.getProperty("user.name"));
 
     private static final int NOBODY = 65534;
@@ -35,11 +31,10 @@ final class DatabaseServer {
     private final Path folder;
     private final int port;
     private final String password = UUID.randomUUID().toString();
-    private String scheme = "";
     private @Nullable Process process;
     private int databases;
 
-    DatabaseServer(Path folder) throws IOException {
+    MariaDbServer(Path folder) throws IOException {
         this.folder = folder;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
@@ -49,23 +44,14 @@ final class DatabaseServer {
         }
     }
 
-    void startPostgres() throws IOException, InterruptedException {
-        scheme = "postgresql";
-        Files.writeString(folder.resolve("password"), password);
-        run("initdb", "-D", "data", "-U", "muster", "-A", "password", "--pwfile=password", "--no-locale", "-N");
-        process = start("postgres", "-D", "data", "-h", "127.0.0.1", "-p", "" + port, "-k", "", "-F");
-        awaitStart();
-    }
-
-    void startMariaDb() throws IOException, InterruptedException {
-        scheme = "mariadb";
+    void start() throws IOException, InterruptedException {
         String data = "--datadir=" + folder.resolve("data");
         Path setup = Files.writeString(
                 folder.resolve("setup.sql"),
                 "CREATE USER muster@'127.0.0.1' IDENTIFIED BY '" + password + "';\n"
                         + "GRANT ALL ON *.* TO muster@'127.0.0.1';\n");
         run("mariadb-install-db", "--no-defaults", data, "--skip-test-db", "--skip-name-resolve");
-        process = start(
+        process = launch(
                 "mariadbd",
                 "--no-defaults",
                 data,
@@ -99,11 +85,11 @@ final class DatabaseServer {
     }
 
     private String url(String database) {
-        return "jdbc:" + scheme + "://127.0.0.1:" + port + "/" + database + "?user=muster&password=" + password;
+        return "jdbc:mariadb://127.0.0.1:" + port + "/" + database + "?user=muster&password=" + password;
     }
 
     private Connection connect() throws SQLException {
-        return DriverManager.getConnection(url(scheme.equals("postgresql") ? "postgres" : "mysql"));
+        return DriverManager.getConnection(url("mysql"));
     }
 
     private void awaitStart() {
@@ -119,12 +105,12 @@ final class DatabaseServer {
     }
 
     private void run(String program, String... arguments) throws IOException, InterruptedException {
-        if (start(program, arguments).waitFor() != 0) {
+        if (launch(program, arguments).waitFor() != 0) {
             throw new IOException(program + " has failed: " + log());
         }
     }
 
-    private Process start(String program, String... arguments) throws IOException {
+    private Process launch(String program, String... arguments) throws IOException {
         List<String> command = new ArrayList<>();
         if (IS_ROOT) {
             command.addAll(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
@@ -146,16 +132,11 @@ final class DatabaseServer {
         }
     }
 
-    private static Path find(String program) throws IOException {
+    private static Path find(String program) {
         List<Path> folders = new ArrayList<>(Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
                 .map(Path::of)
                 .toList());
         folders.add(Path.of("/usr/sbin"));
-        if (Files.isDirectory(DEBIAN_POSTGRES)) {
-            try (Stream<Path> versions = Files.list(DEBIAN_POSTGRES)) {
-                versions.sorted().forEach(version -> folders.add(version.resolve("bin")));
-            }
-        }
         Optional<Path> found = folders.stream()
                 .map(bin -> bin.resolve(program))
                 .filter(Files::isExecutable)
