@@ -45,17 +45,14 @@ public final class PostgresqlServer implements AutoCloseable {
     private static @Nullable PostgresqlServer shared;
 
     private final ServerDirectory directory;
-    private final boolean temporary;
     private final int port;
     private final String password;
     private final List<String> settings;
     private final List<String> synchronousStandbys = new ArrayList<>();
     private volatile @Nullable ServerProcess process;
 
-    private PostgresqlServer(
-            ServerDirectory directory, boolean temporary, int port, String password, List<String> settings) {
+    private PostgresqlServer(ServerDirectory directory, int port, String password, List<String> settings) {
         this.directory = directory;
-        this.temporary = temporary;
         this.port = port;
         this.password = password;
         this.settings = settings;
@@ -93,7 +90,7 @@ public final class PostgresqlServer implements AutoCloseable {
             files.write("port", Integer.toString(ServerProcess.freePort()));
         }
         int port = Integer.parseInt(files.read("port").strip());
-        PostgresqlServer server = new PostgresqlServer(files, false, port, files.read("password"), List.of(settings));
+        PostgresqlServer server = new PostgresqlServer(files, port, files.read("password"), List.of(settings));
         if (!Files.exists(files.resolve("data/PG_VERSION"))) {
             server.initialize();
         }
@@ -311,7 +308,7 @@ public final class PostgresqlServer implements AutoCloseable {
     /** Stops the server, and deletes its directory if that is temporary. */
     @Override
     public synchronized void close() {
-        if (temporary) {
+        if (directory.isTemporary()) {
             // An immediate shutdown skips the checkpoint but, unlike SIGKILL, releases the shared memory.
             shutDown("QUIT");
             directory.delete();
@@ -333,7 +330,7 @@ public final class PostgresqlServer implements AutoCloseable {
     private static PostgresqlServer temporary(String password, List<String> settings) {
         ServerDirectory directory = ServerDirectory.temporary("muster-postgresql-");
         directory.write("password", password);
-        PostgresqlServer server = new PostgresqlServer(directory, true, ServerProcess.freePort(), password, settings);
+        PostgresqlServer server = new PostgresqlServer(directory, ServerProcess.freePort(), password, settings);
         Runtime.getRuntime().addShutdownHook(new Thread(server::close, "postgresql-cleanup"));
         return server;
     }

@@ -23,15 +23,17 @@ final class ServerDirectory {
     private static final int NOBODY = 65534;
 
     private final Path path;
+    private final boolean temporary;
 
-    private ServerDirectory(Path path) throws IOException {
+    private ServerDirectory(Path path, boolean temporary) throws IOException {
         this.path = path.toAbsolutePath();
+        this.temporary = temporary;
         assignToServerUser(path);
     }
 
     static ServerDirectory temporary(String prefix) {
         try {
-            return new ServerDirectory(Files.createTempDirectory(prefix));
+            return new ServerDirectory(Files.createTempDirectory(prefix), true);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -40,7 +42,7 @@ final class ServerDirectory {
     static ServerDirectory at(Path path) {
         ServerDirectory directory;
         try {
-            directory = new ServerDirectory(Files.createDirectories(path).toRealPath());
+            directory = new ServerDirectory(Files.createDirectories(path).toRealPath(), false);
         } catch (IOException e) {
             throw new UncheckedIOException("Failed to create the server directory " + path, e);
         }
@@ -54,6 +56,10 @@ final class ServerDirectory {
                     e);
         }
         return directory;
+    }
+
+    boolean isTemporary() {
+        return temporary;
     }
 
     Path resolve(String name) {

@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
  * A server process that exits with this JVM, even if the JVM is killed.
  *
  * <p>The server is the child of a shell whose standard input is a pipe from the JVM. The operating system closes that
- * pipe when the JVM exits, and the shell then signals the server.
+ * pipe when the JVM exits, and the shell then signals the server and deletes its directory if that is temporary.
  */
 final class ServerProcess {
     static final String HOST = "127.0.0.1";
@@ -25,16 +25,17 @@ final class ServerProcess {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String SUPERVISOR = """
-            signal=$1 log=$2; shift 2
+            signal=$1 log=$2 temporary=$3; shift 3
             exec 3<&0
             "$@" >>"$log" 2>&1 3<&- &
             server=$!
-            (read -r line <&3; kill -s "$signal" $server; kill -s CONT $server) >/dev/null &
+            (read -r line <&3; : >orphaned; kill -s "$signal" $server; kill -s CONT $server) >/dev/null &
             watcher=$!
             echo $server
             wait $server
             kill $watcher
             wait
+            if [ -e orphaned ] && [ -n "$temporary" ]; then rm -rf "$temporary"; else rm -f orphaned; fi
             """;
 
     private final ServerDirectory directory;
@@ -50,6 +51,7 @@ final class ServerProcess {
         // In its own session the server does not receive the terminal's Ctrl-C, so its clients can stop first.
         Programs.find("setsid").ifPresent(setsid -> supervised.add(setsid.toString()));
         supervised.addAll(List.of("sh", "-c", SUPERVISOR, "supervisor", exitSignal, LOG));
+        supervised.add(directory.isTemporary() ? directory.resolve("").toString() : "");
         supervised.addAll(command);
         try {
             supervisor = directory
