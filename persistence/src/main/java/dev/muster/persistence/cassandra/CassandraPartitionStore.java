@@ -9,7 +9,7 @@ import com.datastax.oss.driver.api.core.cql.Statement;
 import dev.muster.persistence.UnknownOutcomeException;
 import dev.muster.persistence.cassandra.FencedLog.Head;
 import dev.muster.persistence.plugin.PluginFutures;
-import dev.muster.persistence.plugin.SerializedEvent;
+import dev.muster.persistence.store.SerializedEvent;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

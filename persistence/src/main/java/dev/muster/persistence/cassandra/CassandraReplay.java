@@ -12,7 +12,7 @@ import dev.muster.persistence.plugin.LostWriteRegistry;
 import dev.muster.persistence.plugin.LostWritesException;
 import dev.muster.persistence.plugin.OutdatedSnapshotException;
 import dev.muster.persistence.plugin.PluginFutures;
-import dev.muster.persistence.plugin.SerializedValue;
+import dev.muster.persistence.store.SerializedValue;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

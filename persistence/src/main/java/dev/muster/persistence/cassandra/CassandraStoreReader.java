@@ -88,11 +88,11 @@ public final class CassandraStoreReader extends StoreReader {
 
     @Override
     public Optional<SelectedSnapshot> readNewestSnapshot(String persistenceId) {
-        Row row = await(session.bind(CassandraSnapshotStore.SELECT_SNAPSHOTS, persistenceId, 0L, Long.MAX_VALUE)
+        Row row = await(session.bind(CassandraSnapshots.SELECT_SNAPSHOTS, persistenceId, 0L, Long.MAX_VALUE)
                         .thenCompose(query -> session.executeLargeRead(query.setPageSize(1))))
                 .one();
         return Optional.ofNullable(row)
-                .map(newest -> CassandraSnapshotStore.toSelectedSnapshot(serialization, persistenceId, newest));
+                .map(newest -> CassandraSnapshots.toSelectedSnapshot(serialization, persistenceId, newest));
     }
 
     /**

@@ -11,7 +11,7 @@ import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.cassandra.PartitionStore.UpdateResult;
 import dev.muster.persistence.plugin.BookkeepingEntries;
 import dev.muster.persistence.plugin.LostWritesException;
-import dev.muster.persistence.plugin.SerializedEvent;
+import dev.muster.persistence.store.SerializedEvent;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;

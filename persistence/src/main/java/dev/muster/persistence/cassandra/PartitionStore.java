@@ -2,7 +2,7 @@ package dev.muster.persistence.cassandra;
 
 import dev.muster.persistence.UnknownOutcomeException;
 import dev.muster.persistence.cassandra.FencedLog.Head;
-import dev.muster.persistence.plugin.SerializedEvent;
+import dev.muster.persistence.store.SerializedEvent;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

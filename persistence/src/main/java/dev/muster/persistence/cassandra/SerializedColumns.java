@@ -1,7 +1,7 @@
 package dev.muster.persistence.cassandra;
 
 import com.datastax.oss.driver.api.core.cql.Row;
-import dev.muster.persistence.plugin.SerializedValue;
+import dev.muster.persistence.store.SerializedValue;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

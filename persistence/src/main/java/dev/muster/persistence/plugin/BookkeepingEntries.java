@@ -1,5 +1,6 @@
 package dev.muster.persistence.plugin;
 
+import dev.muster.persistence.store.SerializedValue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,7 @@
 package dev.muster.persistence.plugin;
 
 import dev.muster.persistence.JournalMetrics;
+import dev.muster.persistence.store.SerializedEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,10 +1,14 @@
 package dev.muster.persistence.plugin;
 
 import dev.muster.persistence.JournalMetrics;
+import dev.muster.persistence.store.SerializedValue;
+import dev.muster.persistence.store.States;
+import dev.muster.persistence.store.Store;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.state.DurableStateStoreProvider;
@@ -15,12 +19,11 @@ import org.apache.pekko.serialization.SerializationExtension;
 import scala.concurrent.Future;
 
 /**
- * The base class of the durable state plugins. It provides Pekko's Java and Scala interfaces, serialization and
- * metrics.
+ * The Pekko durable state store on a {@link Store}, with both of Pekko's interfaces, for Java and for Scala.
  *
  * <p>Reading a state acquires the fence of its persistence id, as recovery from a journal does, and locks out the
  * previous writer. Only the entity itself may therefore read through this plugin. It must write with the same
- * {@code String} instance that it read with (see {@link HeldEpochs}), as Pekko's own behaviors do. Tags are dropped,
+ * {@code String} instance that it read with (see {@link HeldStateFences}), as Pekko's own behaviors do. Tags are dropped,
  * because the stores do not support queries by tag.
  */
 public abstract class StateStorePlugin implements DurableStateStoreProvider {
@@ -28,29 +31,16 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
     private final JournalMetrics metrics;
     private final LostWriteRegistry lostWrites;
 
-    protected StateStorePlugin(ExtendedActorSystem system) {
+    private final States states;
+    private final Executor dispatcher;
+    private final HeldStateFences heldFences = new HeldStateFences();
+
+    protected StateStorePlugin(ExtendedActorSystem system, Store store) {
         this.serialization = SerializationExtension.get(system);
         this.metrics = JournalMetrics.of(system);
         this.lostWrites = LostWriteRegistry.of(system);
-    }
-
-    /**
-     * Locks out earlier writers of a persistence id by acquiring its fence, and returns its state, built with
-     * {@link #toGetObjectResult}.
-     */
-    protected abstract CompletableFuture<GetObjectResult<Object>> acquireFenceAndRead(String persistenceId);
-
-    /**
-     * Stores a state, or deletes it if {@code state} is absent. Succeeds only if this store holds the fence and
-     * {@code revision} is the next one.
-     */
-    protected abstract CompletableFuture<?> write(String persistenceId, long revision, SerializedValue state);
-
-    /** Deletes the state regardless of its stored revision. */
-    protected abstract CompletableFuture<?> delete(String persistenceId);
-
-    protected final GetObjectResult<Object> toGetObjectResult(SerializedValue state, long revision) {
-        return new GetObjectResult<>(Optional.ofNullable(state.deserialize(serialization)), revision);
+        this.states = store.states();
+        this.dispatcher = system.dispatcher();
     }
 
     @Override
@@ -65,7 +55,27 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
     }
 
     private CompletableFuture<GetObjectResult<Object>> recover(String persistenceId) {
-        return lostWrites.recoverIfIntact(persistenceId, () -> acquireFenceAndRead(persistenceId));
+        return lostWrites
+                .recoverIfIntact(persistenceId, () -> states.acquireFence(persistenceId))
+                .thenApplyAsync(
+                        fenced -> {
+                            heldFences.recordAcquired(persistenceId, fenced.fence());
+                            return new GetObjectResult<>(
+                                    Optional.ofNullable(fenced.state().deserialize(serialization)),
+                                    fenced.fence().revision());
+                        },
+                        dispatcher);
+    }
+
+    private CompletableFuture<?> write(String persistenceId, long revision, SerializedValue state) {
+        return states.write(persistenceId, heldFences.fenceOf(persistenceId), revision, state)
+                .thenRun(() -> heldFences.recordAcknowledgedRevision(persistenceId, revision));
+    }
+
+    /** Deletes the state regardless of its stored revision. */
+    private CompletableFuture<?> delete(String persistenceId) {
+        return states.readRevision(persistenceId)
+                .thenCompose(revision -> write(persistenceId, revision + 1, SerializedValue.ABSENT));
     }
 
     private CompletableFuture<Done> upsert(String persistenceId, long revision, Object state) {

@@ -1,7 +1,4 @@
-/**
- * Code that the SQLite and Cassandra plugins share: adapters to Pekko's plugin API, serialization, and the tracking of
- * fences and lost writes.
- */
+/** The Pekko Persistence plugins, which work with any {@link dev.muster.persistence.store.Store}, and the tracking of fences and lost writes. */
 @NullMarked
 package dev.muster.persistence.plugin;
 

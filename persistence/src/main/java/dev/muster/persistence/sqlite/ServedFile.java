@@ -22,10 +22,10 @@ public final class ServedFile implements AutoCloseable {
             "SELECT count(*) FROM (SELECT persistence_id FROM (SELECT persistence_id FROM entity"
                     + " UNION ALL SELECT persistence_id FROM state) WHERE persistence_id NOT GLOB 'muster *' LIMIT ?)";
 
-    private final SqliteStore store;
+    private final OpenJournalFile store;
     private final String mark;
 
-    private ServedFile(SqliteStore store, String mark) {
+    private ServedFile(OpenJournalFile store, String mark) {
         this.store = store;
         this.mark = mark;
     }
@@ -39,7 +39,7 @@ public final class ServedFile implements AutoCloseable {
      * @throws IllegalStateException if the file cannot be used as a journal; the message gives the cause and the remedy
      */
     public static ServedFile open(Config config) {
-        SqliteStore store = SqliteStore.open(SqliteSettings.from(config));
+        OpenJournalFile store = OpenJournalFile.open(SqliteSettings.from(config));
         try {
             return new ServedFile(store, store.write(FileMarkers::insertNew).join());
         } catch (CompletionException failed) {

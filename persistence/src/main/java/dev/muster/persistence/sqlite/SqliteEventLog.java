@@ -29,7 +29,7 @@ public final class SqliteEventLog implements EventLog {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final Serialization serialization;
-    private final SqliteStore store;
+    private final OpenJournalFile store;
     private final WalSync walSync;
 
     /**
@@ -46,7 +46,7 @@ public final class SqliteEventLog implements EventLog {
 
     SqliteEventLog(ExtendedActorSystem system, WalSync walSync) {
         this.serialization = SerializationExtension.get(system);
-        this.store = SqliteStore.open(system);
+        this.store = OpenJournalFile.open(system);
         this.walSync = walSync;
         system.registerOnTermination(store::close);
     }

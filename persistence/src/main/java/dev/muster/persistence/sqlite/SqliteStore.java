@@ -1,108 +1,67 @@
 package dev.muster.persistence.sqlite;
 
-import dev.muster.persistence.StoreFault;
-import dev.muster.persistence.StoreHealth;
-import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import org.apache.pekko.actor.ActorSystem;
-import org.jspecify.annotations.Nullable;
+import dev.muster.membership.Witness;
+import dev.muster.persistence.EventLog;
+import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.store.EntityJournal;
+import dev.muster.persistence.store.OpenStores;
+import dev.muster.persistence.store.Snapshots;
+import dev.muster.persistence.store.States;
+import dev.muster.persistence.store.Store;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
 
-/**
- * An open journal file with its writer thread and reader pool, shared by all plugins in this JVM that use the same
- * path. It is reference counted: the last {@link #close} stops the threads and closes the connections, after which the
- * file can be opened again.
- */
-public final class SqliteStore implements AutoCloseable {
-    private static final Map<Path, SqliteStore> OPEN_STORES = new HashMap<>();
+/** The store in the SQLite file that {@code muster.persistence.sqlite.file} names. */
+public final class SqliteStore implements Store {
+    private final ExtendedActorSystem system;
+    private final Serialization serialization;
+    private final OpenJournalFile file;
 
-    private final SqliteSettings settings;
-    private final PinnedFile file;
-    private final SqliteFaultTracker faultTracker = new SqliteFaultTracker();
-    private final SqliteWriter writer;
-    private final SqliteReaderPool readers;
-    /** The number of users that have opened this store and not yet closed it. Guarded by {@link #OPEN_STORES}. */
-    private int referenceCount;
-
-    private SqliteStore(SqliteSettings settings) {
-        this.settings = settings;
-        this.file = new PinnedFile(settings);
-        this.writer = new SqliteWriter(settings, file, faultTracker);
-        this.readers = new SqliteReaderPool(settings, file, faultTracker);
+    private SqliteStore(ExtendedActorSystem system) {
+        this.system = system;
+        this.serialization = SerializationExtension.get(system);
+        this.file = OpenJournalFile.open(system);
     }
 
-    /**
-     * Opens or shares the file in the actor system's configuration, and registers it with {@link StoreHealth}. If the
-     * file is unusable, operations fail with the cause until it becomes usable.
-     *
-     * @throws IllegalStateException if the file is already open with different settings
-     */
-    static SqliteStore open(ActorSystem system) {
-        SqliteStore store = open(SqliteSettings.from(system.settings().config()));
-        StoreHealth.of(system).watch(store::fault);
-        return store;
+    /** Returns the SQLite store of an actor system, and opens it on first use. */
+    public static SqliteStore of(ClassicActorSystemProvider system) {
+        return OpenStores.of(system).getOrOpen(SqliteStore.class, SqliteStore::new);
     }
 
-    /**
-     * Opens or shares a file without registering it with {@link StoreHealth}.
-     *
-     * @throws IllegalStateException if the file is already open with different settings
-     */
-    public static SqliteStore open(SqliteSettings settings) {
-        synchronized (OPEN_STORES) {
-            SqliteStore store = OPEN_STORES.get(settings.file());
-            if (store == null) {
-                store = new SqliteStore(settings);
-                store.writer.start();
-                // An empty write reveals any fault immediately.
-                CompletableFuture<?> unused = store.write(db -> 0);
-                OPEN_STORES.put(settings.file(), store);
-            } else if (!store.settings.equals(settings)) {
-                throw new IllegalStateException("The journal file [" + settings.file()
-                        + "] is open in this process with other settings: " + store.settings);
-            }
-            store.referenceCount++;
-            return store;
-        }
+    @Override
+    public EntityJournal journalOf(String persistenceId) {
+        return new SqliteEntityJournal(file, serialization, persistenceId);
     }
 
-    <T extends @Nullable Object> CompletableFuture<T> write(JournalConnection.SqlWork<T> work) {
-        return writer.submit(work);
+    @Override
+    public Snapshots snapshots() {
+        return new SqliteSnapshots(file, serialization);
     }
 
-    <T extends @Nullable Object> CompletableFuture<T> read(JournalConnection.SqlWork<T> read) {
-        return readers.submit(read);
+    @Override
+    public States states() {
+        return new SqliteStates(file);
     }
 
-    /**
-     * Checks whether the file contains a random token that another node wrote to prove that both share the file (see
-     * {@link FileMarkers}). Fails if the file is unreadable or was moved or replaced.
-     */
-    public CompletableFuture<Boolean> hasMarker(String marker) {
-        return read(db -> {
-            boolean isPresent = FileMarkers.contains(db, marker);
-            file.requireNotMovedOrReplaced();
-            return isPresent;
-        });
+    @Override
+    public EventLog eventLog() {
+        return new SqliteEventLog(system);
     }
 
-    /** Returns the fault that prevents writes, if any. */
-    public Optional<StoreFault> fault() {
-        return file.fault().or(faultTracker::fault);
+    @Override
+    public StoreReader openReader() {
+        return new SqliteStoreReader(system);
+    }
+
+    @Override
+    public Witness witness(String clusterName) {
+        return SqliteFile.witness(system, clusterName);
     }
 
     @Override
     public void close() {
-        synchronized (OPEN_STORES) {
-            referenceCount--;
-            if (referenceCount == 0) {
-                OPEN_STORES.remove(settings.file());
-                writer.close();
-                readers.close();
-                file.close();
-            }
-        }
+        file.close();
     }
 }

@@ -2,9 +2,9 @@ package dev.muster.persistence.sqlite;
 
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.plugin.SerializedValue;
 import dev.muster.persistence.plugin.SliceStripe;
 import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.store.SerializedValue;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -29,12 +29,12 @@ public final class SqliteStoreReader extends StoreReader {
     private static final int IDS_PER_PAGE = 1000;
 
     private final Serialization serialization;
-    private final SqliteStore store;
+    private final OpenJournalFile store;
 
     /** Shares the open journal file of an actor system. */
     public SqliteStoreReader(ActorSystem system) {
         this.serialization = SerializationExtension.get(system);
-        this.store = SqliteStore.open(SqliteSettings.from(system.settings().config()));
+        this.store = OpenJournalFile.open(SqliteSettings.from(system.settings().config()));
     }
 
     @Override
@@ -70,7 +70,7 @@ public final class SqliteStoreReader extends StoreReader {
     @Override
     public Optional<SelectedSnapshot> readNewestSnapshot(String persistenceId) {
         return await(store.read(db ->
-                SqliteSnapshotStore.loadNewest(db, serialization, persistenceId, SnapshotSelectionCriteria.latest())));
+                SqliteSnapshots.loadNewest(db, serialization, persistenceId, SnapshotSelectionCriteria.latest())));
     }
 
     @Override

@@ -31,12 +31,12 @@ public final class SqliteWitness implements Witness, AutoCloseable {
             "SELECT revision, cluster_id, voters, removed FROM cluster_record WHERE name = ?";
     private static final String WRITE = "INSERT OR REPLACE INTO cluster_record VALUES (?, ?, ?, ?, ?)";
 
-    private final SqliteStore store;
+    private final OpenJournalFile store;
     private final String clusterName;
 
     /** Opens the file and keeps it open until {@link #close}. */
     public SqliteWitness(SqliteSettings settings, String clusterName) {
-        this.store = SqliteStore.open(settings);
+        this.store = OpenJournalFile.open(settings);
         this.clusterName = clusterName;
     }
 

@@ -3,7 +3,8 @@ package dev.muster.persistence.sqlite;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.RevisionConflictException;
 import dev.muster.persistence.plugin.LostWritesException;
-import dev.muster.persistence.plugin.SerializedValue;
+import dev.muster.persistence.store.SerializedValue;
+import dev.muster.persistence.store.States;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 
@@ -15,9 +16,6 @@ import java.sql.SQLException;
 final class StateTable {
     private static final String EPOCH_AND_REVISION = "SELECT epoch, revision FROM state WHERE persistence_id = ?";
 
-    /** A newly acquired epoch, with the revision and state that were read in the same statement. */
-    record FencedState(long epoch, long revision, SerializedValue state) {}
-
     /**
      * The values of a write to the state table. The write is accepted only if {@code revision} is the stored revision
      * plus one.
@@ -27,13 +25,14 @@ final class StateTable {
     private StateTable() {}
 
     /** Increments the epoch, so that writers with a lower one are rejected from now on. */
-    static FencedState acquireFence(JournalConnection db, String persistenceId) throws SQLException {
+    static States.FencedState acquireFence(JournalConnection db, String persistenceId) throws SQLException {
         try (ResultSet row = db.query("""
                 INSERT INTO state (persistence_id, epoch, revision, timestamp) VALUES (?, 1, 0, 0)
                 ON CONFLICT (persistence_id) DO UPDATE SET epoch = epoch + 1
                 RETURNING epoch, revision, serializer_id, serializer_manifest, payload""", persistenceId)) {
             row.next();
-            return new FencedState(row.getLong(1), row.getLong(2), SerializedValue.fromColumns(row, 3));
+            return new States.FencedState(
+                    new States.Fence(row.getLong(1), 0, row.getLong(2)), SerializedValue.fromColumns(row, 3));
         }
     }
 

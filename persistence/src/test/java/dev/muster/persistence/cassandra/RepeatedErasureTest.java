@@ -3,8 +3,8 @@ package dev.muster.persistence.cassandra;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.persistence.cassandra.FencedLog.FencingMode;
-import dev.muster.persistence.plugin.SerializedEvent;
-import dev.muster.persistence.plugin.SerializedValue;
+import dev.muster.persistence.store.SerializedEvent;
+import dev.muster.persistence.store.SerializedValue;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;

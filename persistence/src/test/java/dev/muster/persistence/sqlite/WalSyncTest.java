@@ -7,9 +7,9 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.plugin.SerializedEvent;
-import dev.muster.persistence.plugin.SerializedValue;
 import dev.muster.persistence.sqlite.EventLogQueries.LogPage;
+import dev.muster.persistence.store.SerializedEvent;
+import dev.muster.persistence.store.SerializedValue;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -77,7 +77,7 @@ class WalSyncTest {
             SqliteEventLog log = new SqliteEventLog((ExtendedActorSystem) system, new WalSync(tasks::add, () -> {
                 throw new IllegalStateException("the disk is gone");
             }));
-            SqliteStore store = SqliteStore.open(system);
+            OpenJournalFile store = OpenJournalFile.open(system);
             system.registerOnTermination(store::close);
             store.write(db -> {
                         EventTable.insert(db, "Order|1", EventTable.EventFence.NONE, List.of(event(system)));

@@ -1,4 +1,4 @@
-package dev.muster.persistence.plugin;
+package dev.muster.persistence.store;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -1,0 +1,268 @@
+package dev.muster.persistence.cassandra;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
+import com.datastax.oss.driver.api.core.cql.Row;
+import dev.muster.persistence.JournalMetrics;
+import dev.muster.persistence.cassandra.FencedLog.FencingMode;
+import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
+import dev.muster.persistence.cassandra.index.EventIndex;
+import dev.muster.persistence.cassandra.index.IndexEntry;
+import dev.muster.persistence.cassandra.index.IndexWriter;
+import dev.muster.persistence.cassandra.index.WriteClock;
+import dev.muster.persistence.plugin.BookkeepingEntries;
+import dev.muster.persistence.plugin.LostWriteRegistry;
+import dev.muster.persistence.plugin.OutdatedSnapshotException;
+import dev.muster.persistence.store.EntityJournal;
+import dev.muster.persistence.store.SerializedEvent;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.jspecify.annotations.Nullable;
+
+/** The events of one persistence id in Cassandra. {@link FencedLog} implements the fence, and this class adds each write to the event index. */
+final class CassandraEntityJournal implements EntityJournal {
+    private static final String SELECT_SNAPSHOT =
+            "SELECT sequence_nr FROM ${keyspace}.snapshot WHERE persistence_id = ? AND sequence_nr >= ? LIMIT 1";
+
+    private final Services services;
+    private final String persistenceId;
+    private final WriteClock writeClock;
+
+    /** Opened on first use, which requires a reachable store, and again after a failure. */
+    private @Nullable CompletableFuture<FencedLog> openedLog;
+
+    /**
+     * What the journals of all persistence ids in one actor system share.
+     *
+     * @param isEventLogEnabled if false, writes skip the event index
+     */
+    record Services(
+            CassandraSession session,
+            Serialization serialization,
+            JournalMetrics metrics,
+            LostWriteRegistry lostWrites,
+            PartitionStore partitions,
+            StoreClock clock,
+            IndexWriter indexWriter,
+            boolean isEventLogEnabled) {
+        static Services of(ActorSystem system) {
+            CassandraSession session = CassandraSession.of(system);
+            StoreClock clock = StoreClock.of(system);
+            return new Services(
+                    session,
+                    SerializationExtension.get(system),
+                    JournalMetrics.of(system),
+                    LostWriteRegistry.of(system),
+                    new CassandraPartitionStore(session),
+                    clock,
+                    new IndexWriter(new EventIndexTables(session), clock),
+                    system.settings().config().hasPath("muster.persistence.cassandra.journal.event-log"));
+        }
+    }
+
+    CassandraEntityJournal(Services services, String persistenceId) {
+        this.services = services;
+        this.persistenceId = persistenceId;
+        this.writeClock = new WriteClock(persistenceId);
+    }
+
+    @Override
+    public CompletableFuture<Long> acquireFence(long fromSequenceNr) {
+        return getOrOpenLog()
+                .thenCompose(log -> log.acquireFence(fromSequenceNr)
+                        .thenCompose(highest -> isIndexed()
+                                ? reindexLastWriteOrFail(log).thenApply(indexed -> highest)
+                                : completedFuture(highest)));
+    }
+
+    @Override
+    public CompletableFuture<?> replay(
+            long fromSequenceNr, long toSequenceNr, long maxEvents, Consumer<PersistentRepr> consumer) {
+        CassandraReplay replay =
+                new CassandraReplay(services.session(), services.serialization(), persistenceId, maxEvents, consumer);
+        return getOrOpenLog().thenCompose(log -> {
+            long deletedTo = log.cachedLastPartition().head().deletedTo();
+            long from = Math.max(fromSequenceNr, deletedTo + 1);
+            return failIfSnapshotOutdated(fromSequenceNr, deletedTo)
+                    .thenCompose(
+                            newest -> replay.replayForRecoveryOrFail(log, from, toSequenceNr, services.lostWrites()));
+        });
+    }
+
+    @Override
+    public CompletableFuture<?> append(List<SerializedEvent> events) {
+        return getOrOpenLog()
+                .thenCompose(log -> services.isEventLogEnabled() && EventIndex.hasEntityTypePrefix(persistenceId)
+                        ? writeAndIndexEventsOrFail(log, events)
+                        : log.writeOrFail(events));
+    }
+
+    @Override
+    public CompletableFuture<?> deleteTo(long sequenceNr) {
+        return getOrOpenLog().thenCompose(log -> log.deleteUpToOrFail(sequenceNr));
+    }
+
+    private synchronized CompletableFuture<FencedLog> getOrOpenLog() {
+        CompletableFuture<FencedLog> log = openedLog;
+        if (log == null || log.isCompletedExceptionally()) {
+            log = services.clock()
+                    .whenMeasured()
+                    .thenCompose(measured -> services.session().storeIdentity())
+                    .thenApply(store -> new FencedLog(
+                            persistenceId,
+                            services.partitions(),
+                            store.eventsPerPartition(),
+                            Erasure.GENERATION_SPAN,
+                            fencingMode(),
+                            services.metrics()::countUnclear,
+                            services.lostWrites()::reportAndCheckIfAccepted));
+            openedLog = log;
+        }
+        return log;
+    }
+
+    /**
+     * Fails with {@link OutdatedSnapshotException} if the recovery needs events that were deleted in favor of a
+     * snapshot newer than the one it loaded. Otherwise completes with true.
+     */
+    private CompletableFuture<Boolean> failIfSnapshotOutdated(long fromSequenceNr, long deletedTo) {
+        return deletedTo < fromSequenceNr
+                ? CompletableFuture.completedFuture(true)
+                : services.session()
+                        .execute(SELECT_SNAPSHOT, persistenceId, deletedTo)
+                        .thenApply(rows -> {
+                            if (rows.one() != null) {
+                                throw new OutdatedSnapshotException(persistenceId, fromSequenceNr, deletedTo);
+                            }
+                            return true;
+                        });
+    }
+
+    private CompletableFuture<Boolean> writeAndIndexEventsOrFail(FencedLog log, List<SerializedEvent> events) {
+        // Every write gets this timestamp, even if it is not added to the event index: when an earlier release recovers
+        // the entity, it finds the rows of the last atomic write by their shared timestamp.
+        long millis = writeClock.nextMillis(services.clock().millis());
+        List<SerializedEvent> timestamped =
+                events.stream().map(event -> event.withTimestamp(millis)).toList();
+        // Bookkeeping entries (stored replies, messages and reminders) are left out of the event index. Otherwise,
+        // deleting them would make event log readers report missed events.
+        List<SerializedEvent> indexed = events.stream()
+                .filter(event -> !BookkeepingEntries.isBookkeeping(event.payload()))
+                .toList();
+        if (indexed.isEmpty() || !isIndexed()) {
+            return log.writeOrFail(timestamped);
+        }
+        long first = indexed.get(0).sequenceNr();
+        long last = indexed.get(indexed.size() - 1).sequenceNr();
+        if (fencingMode() == FencingMode.AT_RECOVERY) {
+            return services.indexWriter()
+                    .addDuringWrite(writeClock, first, last, log.writeOrFail(timestamped))
+                    .thenApply(entry -> true);
+        }
+        CompletableFuture<IndexEntry> announced = new CompletableFuture<>();
+        return log.writeOrFail(
+                        timestamped,
+                        epoch -> services.indexWriter()
+                                .indexBeforeWrite(writeClock, first, last, epoch)
+                                .thenAccept(announced::complete))
+                .thenCompose(stored -> services.indexWriter().reindexIfClosedDuringWrite(writeClock, announced.join()))
+                .thenApply(entry -> true);
+    }
+
+    /**
+     * Adds the entity's last stored write to the event index again, because its writer may have crashed before indexing
+     * it, and advances the write clock to that write's timestamp. Does nothing if the write has been deleted. Completes
+     * with true or fails.
+     */
+    private CompletableFuture<Boolean> reindexLastWriteOrFail(FencedLog log) {
+        long highest = log.cachedLastPartition().highestSequenceNr();
+        return highest <= log.cachedLastPartition().head().deletedTo()
+                ? CompletableFuture.completedFuture(true)
+                : log.findPartitionNumber(highest)
+                        .thenCompose(partition ->
+                                LastWrite.read(services.session(), new PartitionKey(persistenceId, partition)))
+                        .thenCompose(last -> {
+                            if (last.equals(LastWrite.NONE)) {
+                                return CompletableFuture.completedFuture(true);
+                            }
+                            writeClock.advanceTo(last.millis());
+                            return last.hasEvents()
+                                    ? services.indexWriter()
+                                            .reindex(writeClock, last.first(), last.last(), last.millis())
+                                            .thenApply(entry -> true)
+                                    : CompletableFuture.completedFuture(true);
+                        });
+    }
+
+    private boolean isIndexed() {
+        return services.isEventLogEnabled() && EventIndex.isIndexed(persistenceId);
+    }
+
+    /**
+     * Returns whether ownership of a persistence id is checked on every write or only at recovery. That is configured
+     * per entity type, which is the prefix of the id. Muster's internal logs are always checked on every write.
+     */
+    private FencingMode fencingMode() {
+        int end = persistenceId.indexOf('|');
+        String type = end < 0 ? persistenceId : persistenceId.substring(0, end);
+        boolean isInternalLog = end < 0 && persistenceId.startsWith("muster:");
+        return isInternalLog || services.session().settings().isEachWriteFenced(type)
+                ? FencingMode.EVERY_WRITE
+                : FencingMode.AT_RECOVERY;
+    }
+
+    /**
+     * The most recent atomic write of a persistence id, recognized by the timestamp that its rows share. {@code first}
+     * and {@code last} are the sequence numbers of its events, or 0 if it contains only stored replies, messages and
+     * reminders.
+     */
+    record LastWrite(long first, long last, long millis) {
+        /** Represents the absence of a last write, for a partition without rows. */
+        static final LastWrite NONE = new LastWrite(0, 0, 0);
+
+        private static final String SELECT_EVENTS =
+                "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest FROM ${keyspace}.event"
+                        + " WHERE persistence_id = ? AND partition_nr = ? ORDER BY sequence_nr DESC";
+        /** Most writes contain one event, so two rows usually suffice to find the start of the last write. */
+        private static final int PAGE_SIZE = 2;
+
+        boolean hasEvents() {
+            return last > 0;
+        }
+
+        static CompletableFuture<LastWrite> read(CassandraSession session, PartitionKey partition) {
+            return session.bind(SELECT_EVENTS, partition.persistenceId(), partition.partitionNr())
+                    .thenCompose(query -> session.execute(query.setPageSize(PAGE_SIZE)))
+                    .thenCompose(page -> scanBackToStartOfLastWrite(page, NONE));
+        }
+
+        private static CompletableFuture<LastWrite> scanBackToStartOfLastWrite(AsyncResultSet page, LastWrite known) {
+            LastWrite write = known;
+            for (Row row : page.currentPage()) {
+                long sequenceNr = row.getLong("sequence_nr");
+                long millis = row.getLong("timestamp");
+                if (write.equals(NONE)) {
+                    write = new LastWrite(0, 0, millis);
+                } else if (write.millis() != millis) {
+                    return completedFuture(write);
+                }
+                if (!BookkeepingEntries.isBookkeeping(
+                        row.getInt("serializer_id"), row.getString("serializer_manifest"))) {
+                    write = new LastWrite(sequenceNr, Math.max(sequenceNr, write.last()), millis);
+                }
+            }
+            LastWrite soFar = write;
+            return page.hasMorePages()
+                    ? page.fetchNextPage()
+                            .toCompletableFuture()
+                            .thenCompose(next -> scanBackToStartOfLastWrite(next, soFar))
+                    : completedFuture(soFar);
+        }
+    }
+}

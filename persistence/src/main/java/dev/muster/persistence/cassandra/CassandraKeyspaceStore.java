@@ -1,0 +1,64 @@
+package dev.muster.persistence.cassandra;
+
+import dev.muster.membership.Witness;
+import dev.muster.persistence.EventLog;
+import dev.muster.persistence.JournalMetrics;
+import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.store.EntityJournal;
+import dev.muster.persistence.store.OpenStores;
+import dev.muster.persistence.store.Snapshots;
+import dev.muster.persistence.store.States;
+import dev.muster.persistence.store.Store;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.serialization.SerializationExtension;
+
+/** The store in the Cassandra keyspace that {@code muster.persistence.cassandra.keyspace} names. */
+public final class CassandraKeyspaceStore implements Store {
+    private final ExtendedActorSystem system;
+    private final CassandraEntityJournal.Services journalServices;
+
+    private CassandraKeyspaceStore(ExtendedActorSystem system) {
+        this.system = system;
+        this.journalServices = CassandraEntityJournal.Services.of(system);
+    }
+
+    /** Returns the Cassandra store of an actor system, and opens it on first use. */
+    public static CassandraKeyspaceStore of(ClassicActorSystemProvider system) {
+        return OpenStores.of(system).getOrOpen(CassandraKeyspaceStore.class, CassandraKeyspaceStore::new);
+    }
+
+    @Override
+    public EntityJournal journalOf(String persistenceId) {
+        return new CassandraEntityJournal(journalServices, persistenceId);
+    }
+
+    @Override
+    public Snapshots snapshots() {
+        return new CassandraSnapshots(CassandraSession.of(system), SerializationExtension.get(system));
+    }
+
+    @Override
+    public States states() {
+        return new CassandraStates(CassandraSession.of(system), JournalMetrics.of(system));
+    }
+
+    @Override
+    public EventLog eventLog() {
+        return new CassandraEventLog(system);
+    }
+
+    @Override
+    public StoreReader openReader() {
+        return new CassandraStoreReader(system);
+    }
+
+    @Override
+    public Witness witness(String clusterName) {
+        return new CassandraWitness(system, clusterName);
+    }
+
+    /** Does nothing, because the driver's session ends with the actor system. */
+    @Override
+    public void close() {}
+}

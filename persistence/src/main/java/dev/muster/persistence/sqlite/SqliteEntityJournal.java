@@ -1,0 +1,85 @@
+package dev.muster.persistence.sqlite;
+
+import dev.muster.persistence.sqlite.EventTable.EventFence;
+import dev.muster.persistence.store.EntityJournal;
+import dev.muster.persistence.store.SerializedEvent;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.serialization.Serialization;
+
+/** The events of one persistence id in SQLite. Each write checks the fence in the transaction that stores it. */
+final class SqliteEntityJournal implements EntityJournal {
+    private final OpenJournalFile file;
+    private final Serialization serialization;
+    private final String persistenceId;
+
+    /** Written only while holding this object's lock. */
+    private volatile EventFence fence = EventFence.NONE;
+
+    SqliteEntityJournal(OpenJournalFile file, Serialization serialization, String persistenceId) {
+        this.file = file;
+        this.serialization = serialization;
+        this.persistenceId = persistenceId;
+    }
+
+    @Override
+    public CompletableFuture<Long> acquireFence(long fromSequenceNr) {
+        return file.write(db -> EventTable.acquireFence(db, persistenceId)).thenApply(this::onFenceAcquired);
+    }
+
+    @Override
+    public CompletableFuture<?> replay(
+            long fromSequenceNr, long toSequenceNr, long maxEvents, Consumer<PersistentRepr> consumer) {
+        EventTable.ReplayRange range =
+                new EventTable.ReplayRange(persistenceId, fromSequenceNr, toSequenceNr, maxEvents);
+        return file.read(db -> {
+            EventTable.replay(db, serialization, range, consumer);
+            return true;
+        });
+    }
+
+    @Override
+    public CompletableFuture<?> append(List<SerializedEvent> events) {
+        EventFence held = fence;
+        return file.write(db -> {
+                    EventTable.insert(db, persistenceId, held, events);
+                    return new EventFence(
+                            held.epoch(), events.get(events.size() - 1).sequenceNr());
+                })
+                .thenAccept(this::onCommitted);
+    }
+
+    @Override
+    public CompletableFuture<?> deleteTo(long sequenceNr) {
+        EventFence held = fence;
+        return file.read(db -> EventTable.planDeletion(db, persistenceId, sequenceNr))
+                .thenCompose(plan -> deleteInBatchesOrFail(held, sequenceNr, plan));
+    }
+
+    private synchronized long onFenceAcquired(EventFence acquired) {
+        if (acquired.epoch() > fence.epoch()) {
+            fence = acquired;
+        }
+        return acquired.highestSequenceNr();
+    }
+
+    private synchronized void onCommitted(EventFence after) {
+        fence = fence.max(after);
+    }
+
+    /** Deletes an event and all earlier ones. Each batch has its own transaction, so that other writers can run in between. Completes with true or fails. */
+    private CompletableFuture<Boolean> deleteInBatchesOrFail(
+            EventFence held, long toSequenceNr, EventTable.DeletionPlan plan) {
+        return file.write(db -> {
+                    if (toSequenceNr < Long.MAX_VALUE) {
+                        EventTable.advanceSequenceNr(db, persistenceId, held, toSequenceNr);
+                    }
+                    return EventTable.deleteBatchAndCheckIfDone(db, persistenceId, held.epoch(), plan);
+                })
+                .thenCompose(isDone -> isDone
+                        ? CompletableFuture.completedFuture(true)
+                        : deleteInBatchesOrFail(held, toSequenceNr, plan));
+    }
+}

@@ -1,0 +1,33 @@
+package dev.muster.persistence.sqlite;
+
+import dev.muster.persistence.store.SerializedValue;
+import dev.muster.persistence.store.States;
+import java.util.concurrent.CompletableFuture;
+
+/** The durable states in SQLite. Each write checks the fence and the revision in the transaction that stores it. */
+final class SqliteStates implements States {
+    private final OpenJournalFile file;
+
+    SqliteStates(OpenJournalFile file) {
+        this.file = file;
+    }
+
+    @Override
+    public CompletableFuture<FencedState> acquireFence(String persistenceId) {
+        return file.write(db -> StateTable.acquireFence(db, persistenceId));
+    }
+
+    @Override
+    public CompletableFuture<?> write(String persistenceId, Fence held, long revision, SerializedValue state) {
+        StateTable.StateRow row = new StateTable.StateRow(persistenceId, revision, System.currentTimeMillis(), state);
+        return file.write(db -> {
+            StateTable.write(db, row, held.epoch(), held.revision());
+            return revision;
+        });
+    }
+
+    @Override
+    public CompletableFuture<Long> readRevision(String persistenceId) {
+        return file.read(db -> StateTable.readRevision(db, persistenceId));
+    }
+}

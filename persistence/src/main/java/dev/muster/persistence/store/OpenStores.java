@@ -1,0 +1,52 @@
+package dev.muster.persistence.store;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+import org.apache.pekko.actor.AbstractExtensionId;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+
+/**
+ * The stores that one actor system has opened, at most one of each kind. They stay open until the system terminates. Thread safe.
+ */
+public final class OpenStores implements Extension {
+    private static final Id ID = new Id();
+
+    private final ExtendedActorSystem system;
+    private final Map<Class<?>, Store> stores = new HashMap<>();
+
+    private OpenStores(ExtendedActorSystem system) {
+        this.system = system;
+    }
+
+    public static OpenStores of(ClassicActorSystemProvider system) {
+        return ID.get(system);
+    }
+
+    /** Returns the system's store of a kind, and opens it on first use. */
+    public synchronized <S extends Store> S getOrOpen(Class<S> kind, Function<ExtendedActorSystem, S> open) {
+        Store store = stores.get(kind);
+        if (store == null) {
+            store = open.apply(system);
+            try {
+                system.registerOnTermination(store::close);
+            } catch (RejectedExecutionException terminated) {
+                store.close();
+                throw new IllegalStateException(
+                        "The store is closed, because the actor system has terminated", terminated);
+            }
+            stores.put(kind, store);
+        }
+        return kind.cast(store);
+    }
+
+    private static final class Id extends AbstractExtensionId<OpenStores> {
+        @Override
+        public OpenStores createExtension(ExtendedActorSystem system) {
+            return new OpenStores(system);
+        }
+    }
+}
