@@ -1,7 +1,6 @@
 package dev.muster.persistence.cassandra;
 
 import dev.muster.membership.Witness;
-import dev.muster.persistence.EventLog;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.EntityJournal;
@@ -41,11 +40,6 @@ public final class CassandraKeyspaceStore implements Store {
     @Override
     public States states() {
         return new CassandraStates(CassandraSession.of(system), JournalMetrics.of(system));
-    }
-
-    @Override
-    public EventLog eventLog() {
-        return new CassandraEventLog(system);
     }
 
     @Override

@@ -1,7 +1,6 @@
 package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.Witness;
-import dev.muster.persistence.EventLog;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.OpenStores;
@@ -43,11 +42,6 @@ public final class SqliteStore implements Store {
     @Override
     public States states() {
         return new SqliteStates(file);
-    }
-
-    @Override
-    public EventLog eventLog() {
-        return new SqliteEventLog(system);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.muster.persistence.cassandra.index;
 
+import dev.muster.persistence.plugin.BookkeepingEntries;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -30,9 +31,7 @@ public interface EventIndex {
      * lists of remembered entities are not, because they are never read by entity type.
      */
     static boolean isIndexed(String persistenceId) {
-        return hasEntityTypePrefix(persistenceId)
-                && !persistenceId.startsWith("$agenda|")
-                && !persistenceId.startsWith("$roster|");
+        return BookkeepingEntries.isReadByType(persistenceId);
     }
 
     static String entityTypeOf(String persistenceId) {

@@ -1,0 +1,163 @@
+package dev.muster.persistence.postgresql;
+
+import dev.muster.persistence.postgresql.connection.Database;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the event log up to date, and wakes this node's readers when it has grown. Thread safe.
+ *
+ * <p>A committed event gets its position only when some node polls. A node polls with one statement for all of its readers: soon after its own commits, every 100 ms while readers wait, and otherwise once a second. Each poll also checks that the server has not lost this node's writes. LISTEN is not used, because notifying commits take turns on one lock, and because it fails behind a pooler.
+ */
+final class LogMaintainer {
+    private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(10);
+    private static final Duration WAITING_POLL_INTERVAL = Duration.ofMillis(100);
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(1);
+
+    /** After this time a reader is woken anyway, so that canceled streams are dropped and failures reach the others. */
+    private static final Duration MAX_WAIT = Duration.ofSeconds(5);
+
+    /** How many log entries each deleted event pays to have visited. About the inverse is the share of dead entries. */
+    private static final int SWEPT_ENTRIES_PER_DELETION = 4;
+
+    private static final int ENTRIES_PER_SWEEP = 2000;
+
+    private record Waiter(String entityType, long position, long sinceNanos, CompletableFuture<Boolean> wakeup) {}
+
+    /** The result of a poll, with the last position of each type that was asked for. */
+    record Progress(boolean hasBacklog, Map<String, Long> lastPositions) {}
+
+    private final Database database;
+    private final List<Waiter> waiters = new ArrayList<>();
+    private final AtomicLong sweepCredit = new AtomicLong();
+    private final AtomicBoolean isSweeping = new AtomicBoolean();
+    private Map<String, Long> lastPositions = Map.of();
+    private volatile boolean hasUnpolledCommits;
+    private boolean isPolling;
+    private long lastPollNanos = System.nanoTime();
+
+    /** When the next poll is due, or null if none is scheduled. Timers that were set for another time do nothing. */
+    private @Nullable Long nextPollNanos;
+
+    LogMaintainer(Database database) {
+        this.database = database;
+    }
+
+    synchronized void start() {
+        schedulePoll();
+    }
+
+    /** Completes when the log may have events of a type beyond a position. */
+    synchronized CompletableFuture<Boolean> whenBeyond(String entityType, long position) {
+        if (lastPositions.getOrDefault(entityType, 0L) > position) {
+            return CompletableFuture.completedFuture(true);
+        }
+        Waiter waiter = new Waiter(entityType, position, System.nanoTime(), new CompletableFuture<>());
+        waiters.add(waiter);
+        schedulePoll();
+        return waiter.wakeup();
+    }
+
+    void onEventsCommitted() {
+        if (!hasUnpolledCommits) {
+            synchronized (this) {
+                hasUnpolledCommits = true;
+                schedulePoll();
+            }
+        }
+    }
+
+    void onEventsDeleted(int count) {
+        sweepCredit.addAndGet((long) count * SWEPT_ENTRIES_PER_DELETION);
+        sweepIfDue();
+    }
+
+    /** Numbers the committed events now. */
+    CompletableFuture<Progress> advance(List<String> entityTypes) {
+        byte[][] types = entityTypes.stream().map(RowFormat::encodeId).toArray(byte[][]::new);
+        return database.control()
+                .run(session -> session.list(
+                                "SELECT * FROM muster.advance_log(?, ?, ?)",
+                                session.withAcknowledgedWrites((Object) types),
+                                row -> {
+                                    Long[] positions = (Long[])
+                                            row.getArray("last_positions").getArray();
+                                    Map<String, Long> byType = new HashMap<>();
+                                    for (int i = 0; i < positions.length; i++) {
+                                        byType.put(entityTypes.get(i), positions[i]);
+                                    }
+                                    return new Progress(row.getBoolean("has_backlog"), byType);
+                                })
+                        .get(0));
+    }
+
+    private void schedulePoll() {
+        Duration whileWaiting = hasUnpolledCommits ? MIN_POLL_INTERVAL : WAITING_POLL_INTERVAL;
+        schedulePollAfter(waiters.isEmpty() ? IDLE_POLL_INTERVAL : whileWaiting);
+    }
+
+    private void schedulePollAfter(Duration interval) {
+        long dueNanos = lastPollNanos + interval.toNanos();
+        if (!isPolling && (nextPollNanos == null || dueNanos - nextPollNanos < 0)) {
+            nextPollNanos = dueNanos;
+            database.schedule(Duration.ofNanos(dueNanos - System.nanoTime()), () -> poll(dueNanos), () -> {});
+        }
+    }
+
+    private void poll(long dueNanos) {
+        List<String> types;
+        synchronized (this) {
+            if (nextPollNanos == null || nextPollNanos != dueNanos) {
+                return;
+            }
+            nextPollNanos = null;
+            isPolling = true;
+            hasUnpolledCommits = false;
+            types = waiters.stream().map(Waiter::entityType).distinct().toList();
+        }
+        CompletableFuture<?> unused = advance(types)
+                .whenComplete((progress, failure) ->
+                        onPolled(progress).forEach(waiter -> waiter.wakeup().complete(true)));
+    }
+
+    /** Returns the readers to wake. The store's health reports why a poll has failed. */
+    private synchronized List<Waiter> onPolled(@Nullable Progress progress) {
+        isPolling = false;
+        lastPollNanos = System.nanoTime();
+        lastPositions = progress == null ? Map.of() : progress.lastPositions();
+        Map<Boolean, List<Waiter>> byIsDue = waiters.stream()
+                .collect(Collectors.partitioningBy(
+                        waiter -> lastPositions.getOrDefault(waiter.entityType(), 0L) > waiter.position()
+                                || lastPollNanos - waiter.sinceNanos() >= MAX_WAIT.toNanos()));
+        waiters.clear();
+        waiters.addAll(byIsDue.getOrDefault(false, List.of()));
+        schedulePoll();
+        if (progress != null && progress.hasBacklog()) {
+            schedulePollAfter(MIN_POLL_INTERVAL);
+        }
+        return byIsDue.getOrDefault(true, List.of());
+    }
+
+    /** Sweeps in proportion to the deletions, so that the cost does not depend on the size of the log. */
+    private void sweepIfDue() {
+        if (sweepCredit.get() >= ENTRIES_PER_SWEEP && isSweeping.compareAndSet(false, true)) {
+            sweepCredit.addAndGet(-ENTRIES_PER_SWEEP);
+            CompletableFuture<?> unused = database.cleanup()
+                    .run(session -> session.list("SELECT muster.sweep_log(?)", List.of(ENTRIES_PER_SWEEP), row -> true))
+                    .whenComplete((swept, failure) -> {
+                        isSweeping.set(false);
+                        if (failure == null) {
+                            sweepIfDue();
+                        }
+                    });
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package dev.muster.persistence.postgresql;
+
+import dev.muster.persistence.FencedException;
+import dev.muster.persistence.store.EntityJournal;
+import dev.muster.persistence.store.SerializedEvent;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.jspecify.annotations.Nullable;
+
+/** The events of one persistence id in PostgreSQL. Each write checks the fence in the statement that stores it. */
+final class PostgresqlEntityJournal implements EntityJournal {
+    private final StoreContext context;
+    private final String persistenceId;
+
+    /** Null until the entity's row is known. Written only while holding this object's lock. */
+    private volatile @Nullable JournalFence fence;
+
+    PostgresqlEntityJournal(StoreContext context, String persistenceId) {
+        this.context = context;
+        this.persistenceId = persistenceId;
+    }
+
+    @Override
+    public CompletableFuture<Long> acquireFence(long fromSequenceNr) {
+        return StoreContext.failIfInvalid(() -> context.database()
+                        .fences()
+                        .submit(AcquireJournalFences.INSTANCE, AcquireJournalFences.Claim.of(persistenceId)))
+                .thenApply(acquired -> {
+                    adopt(acquired);
+                    return acquired.lastNr();
+                });
+    }
+
+    @Override
+    public CompletableFuture<?> replay(
+            long fromSequenceNr, long toSequenceNr, long maxEvents, Consumer<PersistentRepr> consumer) {
+        return new EventReplay(context, persistenceId, true, consumer).run(fromSequenceNr, toSequenceNr, maxEvents);
+    }
+
+    @Override
+    public CompletableFuture<?> append(List<SerializedEvent> events) {
+        return heldFence().thenCompose(held -> {
+            AppendEvents.Write write = new AppendEvents.Write(
+                    persistenceId,
+                    held,
+                    events.stream().map(AppendEvents.Entry::of).toList());
+            if (events.get(0).sequenceNr() <= held.lastNr()) {
+                throw AppendEvents.outOfOrder(persistenceId, events.get(0).sequenceNr(), held.lastNr());
+            }
+            return context.database()
+                    .writes()
+                    .submit(AppendEvents.INSTANCE, write)
+                    .thenRun(() -> {
+                        adopt(held.withLastNr(write.lastSequenceNr()));
+                        context.log().onEventsCommitted();
+                    });
+        });
+    }
+
+    @Override
+    public CompletableFuture<?> deleteTo(long sequenceNr) {
+        return heldFence()
+                .thenCompose(
+                        held -> deleteInPortions(new DeleteEvents.Deletion(persistenceId, held, sequenceNr, false)));
+    }
+
+    private CompletableFuture<Boolean> deleteInPortions(DeleteEvents.Deletion deletion) {
+        return context.database()
+                .cleanup()
+                .submit(DeleteEvents.INSTANCE, deletion)
+                .thenCompose(removedRows -> {
+                    if (deletion.toSequenceNr() < Long.MAX_VALUE) {
+                        adopt(deletion.fence().withLastNr(deletion.toSequenceNr()));
+                    }
+                    context.log().onEventsDeleted(removedRows);
+                    return removedRows < DeleteEvents.MAX_ROWS
+                            ? CompletableFuture.completedFuture(true)
+                            : deleteInPortions(new DeleteEvents.Deletion(
+                                    persistenceId, deletion.fence(), deletion.toSequenceNr(), true));
+                });
+    }
+
+    private CompletableFuture<JournalFence> heldFence() {
+        JournalFence held = fence;
+        return held != null
+                ? CompletableFuture.completedFuture(held)
+                : context.database()
+                        .fences()
+                        .run(session -> AcquireJournalFences.openWithoutFence(session, persistenceId))
+                        .thenApply(stored -> {
+                            if (stored.epoch() > 0) {
+                                throw new FencedException(persistenceId, 0, stored.epoch());
+                            }
+                            return adopt(stored);
+                        });
+    }
+
+    /** Keeps the fence with the highest epoch, because results can arrive out of order. Returns the one that it keeps. */
+    private synchronized JournalFence adopt(JournalFence reported) {
+        JournalFence held = fence;
+        JournalFence kept = held == null || reported.epoch() > held.epoch()
+                ? reported
+                : reported.owner() == held.owner() ? held.withLastNr(reported.lastNr()) : held;
+        fence = kept;
+        return kept;
+    }
+}

@@ -1,0 +1,78 @@
+package dev.muster.persistence.postgresql;
+
+import dev.muster.membership.Witness;
+import dev.muster.persistence.JournalMetrics;
+import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.postgresql.connection.Database;
+import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
+import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.store.EntityJournal;
+import dev.muster.persistence.store.OpenStores;
+import dev.muster.persistence.store.Snapshots;
+import dev.muster.persistence.store.States;
+import dev.muster.persistence.store.Store;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.serialization.SerializationExtension;
+
+/**
+ * The store in the PostgreSQL schema that {@code muster.persistence.postgresql} names, or that a {@link PostgresqlSetup} leads to. ADR 41 describes the design.
+ */
+public final class PostgresqlStore implements Store {
+
+    private final StoreContext context;
+
+    private PostgresqlStore(ExtendedActorSystem system) {
+        PostgresqlSettings settings =
+                PostgresqlSettings.from(system.settings().config(), PostgresqlSetup.dataSourceOf(system));
+        Database database = Database.open(settings, JournalMetrics.of(system)::countUnclear);
+
+        this.context = new StoreContext(
+                database, new LogMaintainer(database), SerializationExtension.get(system), system.dispatcher());
+        context.log().start();
+        StoreHealth.of(system).watch(database::fault);
+    }
+
+    /** Returns the PostgreSQL store of an actor system, and opens it on first use. */
+    public static PostgresqlStore of(ClassicActorSystemProvider system) {
+        return OpenStores.of(system).getOrOpen(PostgresqlStore.class, PostgresqlStore::new);
+    }
+
+    public Database database() {
+        return context.database();
+    }
+
+    @Override
+    public EntityJournal journalOf(String persistenceId) {
+        return new PostgresqlEntityJournal(context, persistenceId);
+    }
+
+    @Override
+    public Snapshots snapshots() {
+        return new PostgresqlSnapshots(context);
+    }
+
+    @Override
+    public States states() {
+        return new PostgresqlStates(context.database());
+    }
+
+    @Override
+    public StoreReader openReader() {
+        return new PostgresqlStoreReader(context);
+    }
+
+    @Override
+    public Witness witness(String clusterName) {
+        return new PostgresqlWitness(context.database(), clusterName);
+    }
+
+    @Override
+    public void close() {
+        context.database().close();
+    }
+
+    StoreContext context() {
+        return context;
+    }
+}

@@ -1,0 +1,106 @@
+package dev.muster.persistence.postgresql;
+
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.Slices;
+import dev.muster.persistence.plugin.SliceStripe;
+import dev.muster.persistence.reading.StoreReader;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.apache.pekko.persistence.SnapshotSelectionCriteria;
+
+/** Implements {@link StoreReader} on the connections that recoveries read with, so it never blocks writers. */
+final class PostgresqlStoreReader extends StoreReader {
+    private static final int IDS_PER_PAGE = 1000;
+    private static final int MAX_NUMBERING_ROUNDS = 20;
+
+    private final StoreContext context;
+
+    PostgresqlStoreReader(StoreContext context) {
+        this.context = context;
+    }
+
+    @Override
+    public Optional<StoredState> readState(String persistenceId) {
+        PostgresqlStates.Row row = await(new PostgresqlStates(context.database()).load(persistenceId));
+        return Optional.ofNullable(row.state().deserialize(context.serialization()))
+                .map(value -> new StoredState(row.revision(), Instant.ofEpochMilli(row.storedMillis()), value));
+    }
+
+    @Override
+    public StateIdPage listStateIds(String entityType, Optional<String> after) {
+        List<Object> arguments = List.of(
+                RowFormat.encodeId(after.orElse(entityType + '|')),
+                RowFormat.encodeId(entityType + (char) ('|' + 1)),
+                IDS_PER_PAGE);
+        List<String> ids = await(context.database()
+                .reads()
+                .run(session -> session.list(
+                        "SELECT id FROM muster.state WHERE id > ? AND id < ? ORDER BY id LIMIT ?",
+                        arguments,
+                        row -> new String(row.getBytes(1), StandardCharsets.UTF_8))));
+        return new StateIdPage(
+                ids, ids.size() < IDS_PER_PAGE ? Optional.empty() : Optional.of(ids.get(IDS_PER_PAGE - 1)));
+    }
+
+    @Override
+    public Optional<SelectedSnapshot> readNewestSnapshot(String persistenceId) {
+        return await(new PostgresqlSnapshots(context).loadNewest(persistenceId, SnapshotSelectionCriteria.latest()));
+    }
+
+    @Override
+    public long readHighestSequenceNr(String persistenceId) {
+        List<Object> id = List.of((Object) RowFormat.encodeId(persistenceId));
+        return await(context.database()
+                .reads()
+                .run(session -> session.list(
+                                "SELECT coalesce(max(last_nr), 0) FROM muster.entity WHERE id = ?",
+                                id,
+                                row -> row.getLong(1))
+                        .get(0)));
+    }
+
+    @Override
+    public void replay(
+            String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> consumer) {
+        await(new EventReplay(context, persistenceId, false, withDeadline(consumer))
+                .run(fromSequenceNr, toSequenceNr, Long.MAX_VALUE));
+    }
+
+    @Override
+    public EventOffset offsetAt(Instant time) {
+        numberCommittedEvents(List.of());
+        return await(context.database()
+                .reads()
+                .run(session -> session.list(
+                                "SELECT muster.log_position_before(?)",
+                                List.of(time.toEpochMilli()),
+                                row -> LogOffset.afterRow(row.getLong(1), 0).toEventOffset(session.storeRow()))
+                        .get(0)));
+    }
+
+    @Override
+    public EventPage readEvents(String entityType, EventOffset after) {
+        long last = numberCommittedEvents(List.of(entityType)).lastPositions().getOrDefault(entityType, 0L);
+        LogQuery.Page<EntityEvent<Object>> page =
+                await(new LogQuery(context, entityType, Slices.ALL, SliceStripe.ALL).readPageAfter(after));
+        LogOffset end = page.end();
+        return new EventPage(
+                page.events(),
+                page.next(),
+                end.position() < last || !end.equals(LogOffset.afterRow(end.position(), end.mark())));
+    }
+
+    private LogMaintainer.Progress numberCommittedEvents(List<String> entityTypes) {
+        LogMaintainer.Progress progress = await(context.log().advance(entityTypes));
+        for (int round = 1; progress.hasBacklog() && round < MAX_NUMBERING_ROUNDS; round++) {
+            progress = await(context.log().advance(entityTypes));
+        }
+        return progress;
+    }
+}

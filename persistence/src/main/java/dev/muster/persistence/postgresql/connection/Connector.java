@@ -1,0 +1,119 @@
+package dev.muster.persistence.postgresql.connection;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Objects;
+import java.util.Properties;
+import javax.sql.DataSource;
+
+/** Opens connections, and refuses servers on which the store's guarantees would not hold. */
+public final class Connector {
+    private static final int MIN_SERVER_VERSION = 150_000;
+    private static final String CANNOT_CONNECT = "08001";
+
+    /** The last column finds a commit of this role that has been waiting for a synchronous standby. */
+    private static final String SELECT_SERVER_STATUS = """
+        SELECT current_setting('server_version_num')::int, pg_is_in_recovery(),
+            current_setting('transaction_read_only')::boolean, current_setting('transaction_isolation'),
+            current_setting('synchronous_commit') = 'off', NOT current_setting('fsync')::boolean,
+            EXISTS (SELECT FROM pg_stat_activity WHERE usename = current_user AND wait_event = 'SyncRep'
+                    AND query_start < now() - make_interval(secs => ?))""";
+
+    private Connector() {}
+
+    /**
+     * Opens a connection to the primary, in autocommit mode. The caller closes it.
+     *
+     * @throws SQLException if that fails or the server is unsuitable; the message gives the cause
+     */
+    public static Connection open(PostgresqlSettings settings) throws SQLException {
+        DataSource dataSource = settings.dataSource();
+        Connection connection = dataSource == null ? connectToUrl(settings) : dataSource.getConnection();
+        try {
+            connection.setAutoCommit(true);
+            connection.setNetworkTimeout(Runnable::run, (int) settings.timeout().toMillis());
+            // A pool restores the level. On other connections it might leak to the other clients of a pooler.
+            if (dataSource != null && connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED) {
+                connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+            }
+            requireSuitableServer(connection, settings);
+            return connection;
+        } catch (SQLException | RuntimeException unusable) {
+            discard(connection);
+            throw unusable;
+        }
+    }
+
+    /** Closes a connection so that a pool does not hand it out again. */
+    static void discard(Connection connection) {
+        try (connection) {
+            connection.abort(Runnable::run);
+        } catch (SQLException | RuntimeException ignored) {
+            // It is broken already.
+        }
+    }
+
+    /** Parameters of the URL override all of these properties. */
+    private static Connection connectToUrl(PostgresqlSettings settings) throws SQLException {
+        Properties properties = new Properties();
+        if (!settings.user().isEmpty()) {
+            properties.setProperty("user", settings.user());
+        }
+        if (!settings.password().isEmpty()) {
+            properties.setProperty("password", settings.password());
+        }
+        properties.setProperty("ApplicationName", "muster");
+        properties.setProperty("targetServerType", "primary");
+        properties.setProperty("hostRecheckSeconds", "2");
+        properties.setProperty("connectTimeout", "3");
+        properties.setProperty("sslResponseTimeout", "3000");
+        properties.setProperty("socketTimeout", Long.toString(settings.timeout().toSeconds()));
+        properties.setProperty("tcpKeepAlive", "true");
+        properties.setProperty("socketFactory", AbortableSocketFactory.class.getName());
+        // Named statements are session state, which a pooler in transaction mode mixes up between clients. The server
+        // caches the plans of the store's functions anyway.
+        properties.setProperty("prepareThreshold", "0");
+        // Error messages would otherwise quote users' data.
+        properties.setProperty("logServerErrorDetail", "false");
+        // The driver's own message for a malformed URL would repeat it, with any password.
+        if (org.postgresql.Driver.parseURL(settings.url(), properties) == null) {
+            throw SqlErrors.unsuitable("the driver cannot parse " + PostgresqlSettings.ROOT
+                    + ".url; check its hosts, ports and parameters");
+        }
+        return Objects.requireNonNull(new org.postgresql.Driver().connect(settings.url(), properties));
+    }
+
+    private static void requireSuitableServer(Connection connection, PostgresqlSettings settings) throws SQLException {
+        try (PreparedStatement query = connection.prepareStatement(SELECT_SERVER_STATUS)) {
+            query.setDouble(1, settings.timeout().toMillis() / 2000.0);
+            try (ResultSet status = query.executeQuery()) {
+                status.next();
+                if (status.getInt(1) < MIN_SERVER_VERSION) {
+                    throw SqlErrors.unsuitable(
+                            "the server has version " + status.getInt(1) / 10_000 + ", but Muster needs 15 or later");
+                }
+                if (status.getBoolean(2) || status.getBoolean(3)) {
+                    throw new SQLException(
+                            "the server is a standby or read-only; connect to the primary", CANNOT_CONNECT);
+                }
+                if (!status.getString(4).equals("read committed")) {
+                    throw SqlErrors.unsuitable("the isolation level is " + status.getString(4)
+                            + "; run: ALTER ROLE <user> SET default_transaction_isolation = 'read committed'");
+                }
+                if (settings.requiresDurableCommits() && (status.getBoolean(5) || status.getBoolean(6))) {
+                    throw SqlErrors.unsuitable((status.getBoolean(5) ? "synchronous_commit" : "fsync")
+                            + " is off, so a crash of the server could lose acknowledged writes; turn it on, or accept that with "
+                            + PostgresqlSettings.ROOT + ".require-durable-commits = off");
+                }
+                // Every further commit would occupy one more connection slot until the standby returns.
+                if (status.getBoolean(7)) {
+                    throw new SQLException(
+                            "commits are waiting for a synchronous standby; start it, or change synchronous_standby_names",
+                            CANNOT_CONNECT);
+                }
+            }
+        }
+    }
+}

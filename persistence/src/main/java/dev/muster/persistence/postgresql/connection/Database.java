@@ -1,0 +1,257 @@
+package dev.muster.persistence.postgresql.connection;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.persistence.StoreFault;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * A node's connections to PostgreSQL, each with a thread of its own. They form five groups, so that a flood of one kind of work cannot delay another. Thread safe.
+ *
+ * <p>Every new connection must lead to the same store and find all writes that this node has seen acknowledged; see {@link WriteCounter}. Once writes are known to be lost, every request fails, because the node's entities and its view of the cluster are ahead of the store.
+ */
+public final class Database implements AutoCloseable {
+    private static final Logger LOG = OneLineLogger.of(Database.class);
+    private static final Duration EXPIRY_INTERVAL = Duration.ofMillis(250);
+
+    private final PostgresqlSettings settings;
+    private final Runnable onUnknownOutcome;
+    private final List<RequestQueue> queues = new ArrayList<>();
+    private final List<Worker> workers = new ArrayList<>();
+    private final RequestQueue writes;
+    private final RequestQueue fences;
+    private final RequestQueue reads;
+    private final RequestQueue cleanup;
+    private final RequestQueue control;
+    private final CompletableFuture<StoreFault> writesLost = new CompletableFuture<>();
+    private final AtomicReference<PostgresqlSchema.@Nullable StoreRow> storeRow = new AtomicReference<>();
+
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "muster-postgresql-timer");
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    private volatile boolean isClosed;
+    private boolean isFaultLogged;
+
+    private Database(PostgresqlSettings settings, Runnable onUnknownOutcome) {
+        this.settings = settings;
+        this.onUnknownOutcome = onUnknownOutcome;
+        this.writes = addGroup("writer", 2);
+        this.fences = addGroup("recovery", 1);
+        this.reads = addGroup("reader", 2);
+        this.cleanup = addGroup("cleanup", 1);
+        this.control = addGroup("control", 1);
+    }
+
+    /**
+     * Starts the threads. They connect when there is work, so this succeeds even if the server is down.
+     *
+     * @param onUnknownOutcome called for each write that is repeated because its outcome is unknown
+     */
+    public static Database open(PostgresqlSettings settings, Runnable onUnknownOutcome) {
+        Database database = new Database(settings, onUnknownOutcome);
+        database.workers.forEach(worker -> worker.thread().start());
+        database.expireRequests();
+        return database;
+    }
+
+    /** Events and states. */
+    public RequestQueue writes() {
+        return writes;
+    }
+
+    /** The fences that recoveries acquire. */
+    public RequestQueue fences() {
+        return fences;
+    }
+
+    public RequestQueue reads() {
+        return reads;
+    }
+
+    /** Snapshots and deletions. They share one connection, so that a deletion does not overtake an earlier save. */
+    public RequestQueue cleanup() {
+        return cleanup;
+    }
+
+    /** The cluster record and the numbering of the event log. */
+    public RequestQueue control() {
+        return control;
+    }
+
+    /** Returns what currently keeps the store from working, if anything. */
+    public Optional<StoreFault> fault() {
+        return writesLost.isDone()
+                ? Optional.of(writesLost.join())
+                : workers.stream().map(Worker::fault).filter(Objects::nonNull).findFirst();
+    }
+
+    /** Completes on one of the store's threads if the server turns out to have lost acknowledged writes. */
+    public CompletionStage<StoreFault> whenWritesLost() {
+        return writesLost.minimalCompletionStage();
+    }
+
+    /** Runs a task that does not block after a delay. If the database is closed, runs {@code ifClosed} instead. */
+    public void schedule(Duration delay, Runnable task, Runnable ifClosed) {
+        try {
+            ScheduledFuture<?> unused = timer.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (RejectedExecutionException closed) {
+            ifClosed.run();
+        }
+    }
+
+    /** Serves the queued requests for up to the timeout, fails the others, and closes the connections. */
+    @Override
+    public void close() {
+        isClosed = true;
+        queues.forEach(queue -> queue.close(closedMessage()));
+        long deadlineNanos = System.nanoTime()
+                + (fault().isPresent() ? 0 : settings.timeout().toNanos());
+        try {
+            for (Worker worker : workers) {
+                TimeUnit.NANOSECONDS.timedJoin(worker.thread(), deadlineNanos - System.nanoTime());
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        abandonRequests(request -> true, this::closedMessage);
+        workers.forEach(worker -> worker.abortIfStuck(System.nanoTime(), Duration.ZERO));
+        timer.shutdown(); // Deferred requests still run, and the closed queues fail them.
+    }
+
+    public boolean isClosed() {
+        return isClosed;
+    }
+
+    public PostgresqlSettings settings() {
+        return settings;
+    }
+
+    String closedMessage() {
+        return "The store in " + settings.describe() + " is closed.";
+    }
+
+    PostgresqlSchema.StoreRow storeRow() {
+        return Objects.requireNonNull(storeRow.get(), "no connection has been opened");
+    }
+
+    List<WriteCounter.Count> acknowledgedWrites() {
+        return workers.stream()
+                .map(worker -> worker.counter().lastAcknowledged())
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    @SuppressWarnings("CatchingUnchecked") // A DataSource is user code.
+    Session openSession(WriteCounter counter) throws SQLException {
+        Connection connection;
+        try {
+            connection = Connector.open(settings);
+        } catch (RuntimeException failed) {
+            throw new SQLException("getting a connection failed with " + failed, failed);
+        }
+        try {
+            // Only the first connection may create the tables. If they vanish later, this is the wrong database.
+            PostgresqlSchema.StoreRow found = PostgresqlSchema.open(
+                    connection, settings.schema(), settings.createsSchema() && storeRow.get() == null);
+            StartupCheck.requireCompleteCopy(found);
+            storeRow.compareAndSet(null, found);
+            if (!found.identity().equals(storeRow().identity())) {
+                throw SqlErrors.unsuitable(
+                        "the schema " + settings.schema()
+                                + " now holds another store than the one that this node started with; restore that one, or restart all nodes");
+            }
+            Session session = new Session(connection, this, counter);
+            session.query("SELECT muster.check_writes(?, ?)", session.withAcknowledgedWrites(), row -> {});
+            return session;
+        } catch (SQLException | RuntimeException unusable) {
+            Connector.discard(connection);
+            throw unusable;
+        }
+    }
+
+    void countUnknownOutcomes(long writeCount) {
+        for (long i = 0; i < writeCount; i++) {
+            onUnknownOutcome.run();
+        }
+    }
+
+    IllegalStateException toException(SQLException error) {
+        return new IllegalStateException(
+                writesLost.isDone() ? writesLost.join().sentence() : SqlErrors.describe(settings, error), error);
+    }
+
+    synchronized void onFaultChanged() {
+        Optional<StoreFault> current = fault();
+        if (current.isPresent() != isFaultLogged && !isClosed && !writesLost.isDone()) {
+            isFaultLogged = current.isPresent();
+            current.ifPresentOrElse(
+                    fault -> LOG.warn("{}; retrying", fault.sentence()),
+                    () -> LOG.info("{} accepts writes again", settings.describe()));
+        }
+    }
+
+    void onWritesLost() {
+        String message = settings.describe()
+                + " has lost writes that it had acknowledged to this node, probably because an outdated replica was promoted or a backup was restored. Bring back the server that has them and restart all nodes. Restarting them without it accepts the loss.";
+        queues.forEach(queue -> queue.close(message));
+        if (writesLost.complete(new StoreFault(StoreFault.Kind.DAMAGED, message))) {
+            LOG.error("{}", message);
+        }
+        abandonRequests(request -> true, () -> message);
+    }
+
+    private RequestQueue addGroup(String name, int connections) {
+        RequestQueue queue = new RequestQueue(settings);
+        queues.add(queue);
+        for (int i = 1; i <= connections; i++) {
+            workers.add(new Worker(this, queue, name + "-" + i));
+        }
+        return queue;
+    }
+
+    /** Runs on the timer, so that requests fail in time even while their worker is blocked. */
+    private void expireRequests() {
+        long nowNanos = System.nanoTime();
+        schedule(EXPIRY_INTERVAL, this::expireRequests, () -> {});
+        abandonRequests(
+                request -> request.isExpired(nowNanos),
+                () -> fault().map(StoreFault::sentence)
+                        .orElseGet(() -> settings.describe() + " did not respond within "
+                                + settings.timeout().toSeconds()
+                                + " s; check the server's load and its synchronous standby"));
+        workers.forEach(
+                worker -> worker.abortIfStuck(nowNanos, settings.timeout().plusSeconds(1)));
+    }
+
+    private void abandonRequests(Predicate<Request<?, ?>> condition, Supplier<String> reason) {
+        List<Request<?, ?>> abandoned = new ArrayList<>();
+        queues.forEach(queue -> abandoned.addAll(queue.removeWhile(condition)));
+        workers.forEach(worker -> worker.currentBatch().stream()
+                .filter(request -> !request.isAbandoned() && condition.test(request))
+                .forEach(abandoned::add));
+        if (!abandoned.isEmpty()) {
+            IllegalStateException cause = new IllegalStateException(reason.get());
+            abandoned.forEach(request -> request.abandon(cause));
+        }
+    }
+}

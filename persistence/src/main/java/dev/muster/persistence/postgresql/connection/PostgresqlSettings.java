@@ -1,0 +1,94 @@
+package dev.muster.persistence.postgresql.connection;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings under {@code muster.persistence.postgresql}, which {@code reference.conf} describes.
+ *
+ * @param dataSource the source of connections, or null to connect to {@code url}
+ */
+public record PostgresqlSettings(
+        String url,
+        String user,
+        String password,
+        @Nullable DataSource dataSource,
+        String schema,
+        boolean createsSchema,
+        boolean requiresDurableCommits,
+        Duration timeout) {
+    public static final String ROOT = "muster.persistence.postgresql";
+
+    private static final Pattern URL = Pattern.compile("jdbc:postgresql:([^?@;=\\s]*)(?:\\?.*)?");
+
+    /**
+     * Validates the settings.
+     *
+     * @throws IllegalArgumentException if one is invalid; the message names its key and never contains credentials
+     */
+    public PostgresqlSettings {
+        if (dataSource == null && !URL.matcher(url).matches()) {
+            throw new IllegalArgumentException(ROOT + ".url must be a JDBC URL such as jdbc:postgresql://db:5432/shop, "
+                    + describeInvalidUrl(url));
+        }
+        if (!schema.matches("(?!pg_)[a-z_][a-z0-9_]{0,62}")) {
+            throw new IllegalArgumentException(ROOT
+                    + ".schema must be 1 to 63 lowercase letters, digits and underscores, not starting with a digit or pg_, was \""
+                    + schema + "\"");
+        }
+        if (timeout.compareTo(Duration.ofSeconds(1)) < 0 || timeout.compareTo(Duration.ofSeconds(60)) > 0) {
+            throw new IllegalArgumentException(
+                    ROOT + ".timeout must be 1 s to 60 s, was " + timeout.toMillis() + " ms");
+        }
+    }
+
+    /**
+     * Reads the settings from the root configuration of an actor system.
+     *
+     * @throws IllegalArgumentException if a value is missing or invalid
+     */
+    public static PostgresqlSettings from(Config config, @Nullable DataSource dataSource) {
+        try {
+            Config own = config.getConfig(ROOT);
+            return new PostgresqlSettings(
+                    own.getString("url").strip(),
+                    own.getString("user"),
+                    own.getString("password"),
+                    dataSource,
+                    own.getString("schema"),
+                    own.getBoolean("create-schema"),
+                    own.getBoolean("require-durable-commits"),
+                    own.getDuration("timeout"));
+        } catch (ConfigException unreadable) {
+            throw new IllegalArgumentException(String.valueOf(unreadable.getMessage()), unreadable);
+        }
+    }
+
+    /** Names the database for messages, without credentials or other parameters. */
+    public String describe() {
+        Matcher parts = URL.matcher(url);
+        return dataSource == null && parts.matches()
+                ? "PostgreSQL at [" + parts.group(1).replaceFirst("^//", "") + "]"
+                : "PostgreSQL behind the application's DataSource";
+    }
+
+    @Override
+    public String toString() {
+        return "the schema " + schema + " of " + describe();
+    }
+
+    /** Describes what is wrong without repeating the URL, which may contain a password. */
+    private static String describeInvalidUrl(String url) {
+        if (url.isEmpty()) {
+            return "was empty";
+        }
+        return url.startsWith("jdbc:postgresql:")
+                ? "but it contains credentials, a space or a parameter before the '?'; set user and password separately"
+                : "but it does not start with jdbc:postgresql:";
+    }
+}

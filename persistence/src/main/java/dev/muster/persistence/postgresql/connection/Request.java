@@ -1,0 +1,109 @@
+package dev.muster.persistence.postgresql.connection;
+
+import dev.muster.persistence.UnknownOutcomeException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** One caller's part of an {@link Operation}. Its outcome reaches the caller after the whole statement has succeeded. */
+public final class Request<A, R> {
+    private final Operation<A, R> operation;
+    private final A argument;
+    private final long deadlineNanos;
+    private final CompletableFuture<R> future = new CompletableFuture<>();
+
+    private @Nullable R result;
+    private @Nullable Throwable failure;
+    private int deferrals;
+    private boolean isInFlight;
+    private boolean mayHaveBeenApplied;
+    private boolean isAbandoned;
+
+    Request(Operation<A, R> operation, A argument, long deadlineNanos) {
+        this.operation = operation;
+        this.argument = argument;
+        this.deadlineNanos = deadlineNanos;
+    }
+
+    public A argument() {
+        return argument;
+    }
+
+    public void succeed(R value) {
+        result = value;
+        failure = null;
+    }
+
+    public void fail(Throwable cause) {
+        result = null;
+        failure = cause;
+    }
+
+    /** Returns whether an earlier attempt was sent and got no response. */
+    public synchronized boolean mayHaveBeenApplied() {
+        return mayHaveBeenApplied;
+    }
+
+    /** Returns whether an earlier attempt was left undecided or collided with another transaction. */
+    public boolean wasDeferred() {
+        return deferrals > 0;
+    }
+
+    Operation<A, R> operation() {
+        return operation;
+    }
+
+    CompletableFuture<R> future() {
+        return future;
+    }
+
+    boolean isExpired(long nowNanos) {
+        return nowNanos - deadlineNanos >= 0;
+    }
+
+    synchronized boolean isAbandoned() {
+        return isAbandoned;
+    }
+
+    /** Returns false if the caller has already been given a failure, in which case the request must not be sent. */
+    synchronized boolean tryStartAttempt() {
+        result = null;
+        failure = null;
+        isInFlight = !isAbandoned;
+        return isInFlight;
+    }
+
+    synchronized void endAttempt(boolean isOutcomeUnknown) {
+        mayHaveBeenApplied |= isInFlight && isOutcomeUnknown;
+        isInFlight = false;
+    }
+
+    /** Passes the outcome to the caller, and returns false if there is none yet. */
+    boolean completeIfDecided() {
+        if (failure != null) {
+            future.completeExceptionally(failure);
+        } else if (result != null) {
+            future.complete(result);
+        } else {
+            endAttempt(false);
+            return false;
+        }
+        return true;
+    }
+
+    /** Returns the delay before the next attempt, which doubles from 1 ms to 64 ms. */
+    Duration nextDeferral() {
+        return Duration.ofMillis(1L << Math.min(6, deferrals++));
+    }
+
+    /** Fails the request from any thread, as a write with an unknown outcome if an attempt may have been applied. */
+    void abandon(Throwable cause) {
+        boolean isOutcomeUnknown;
+        synchronized (this) {
+            isAbandoned = true;
+            isOutcomeUnknown = isInFlight || mayHaveBeenApplied;
+        }
+        String write = isOutcomeUnknown ? operation.describeWrite(argument) : null;
+        future.completeExceptionally(write == null ? cause : new UnknownOutcomeException(write, cause));
+    }
+}

@@ -1,0 +1,76 @@
+package dev.muster.persistence.postgresql.connection;
+
+import dev.muster.persistence.StoreFault;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.sql.SQLException;
+import java.util.Objects;
+
+/** Classifies the errors of PostgreSQL and its driver by their SQLSTATE. */
+public final class SqlErrors {
+    /** Raised by the store's functions if a writer's count has gone back. */
+    static final String WRITES_LOST = "MU001";
+
+    /** Raised by {@code read_log} for an offset from a lost part of the log. */
+    public static final String UNKNOWN_OFFSET = "MU002";
+
+    /** Thrown on the client if the server or the schema must be changed before the store can use it. */
+    private static final String UNSUITABLE = "MU003";
+
+    private static final String DISK_FULL = "53100";
+
+    /** What a failed statement means for its requests. */
+    enum Category {
+        /** The connection is unusable, and the statement may or may not have been committed. */
+        CONNECTION,
+        /** The statement was rolled back because of another transaction, and can be repeated. */
+        CONTENTION,
+        /** The data of one request caused the error. */
+        DATA,
+        /** The statement was rolled back, and will fail until an operator acts. */
+        SERVER
+    }
+
+    private SqlErrors() {}
+
+    static Category categoryOf(SQLException error) {
+        String state = stateOf(error);
+        if (state.isEmpty() || state.matches("08...|57P..|53300|25006|25P0[34]")) {
+            return Category.CONNECTION;
+        }
+        if (state.matches("40...|55P03|57014")) {
+            return Category.CONTENTION;
+        }
+        return state.matches("(2[123]|54|XX)...") || state.equals(UNKNOWN_OFFSET) ? Category.DATA : Category.SERVER;
+    }
+
+    /** Returns whether a failure to connect may end without an operator's help. */
+    public static boolean isTransient(SQLException error) {
+        return categoryOf(error) == Category.CONNECTION;
+    }
+
+    static StoreFault toFault(PostgresqlSettings settings, SQLException error) {
+        return new StoreFault(
+                stateOf(error).equals(DISK_FULL) ? StoreFault.Kind.FULL : StoreFault.Kind.UNAVAILABLE,
+                describe(settings, error));
+    }
+
+    /** Returns one line with the database and the cause. */
+    public static String describe(PostgresqlSettings settings, SQLException error) {
+        String reason = error.getCause() instanceof SocketTimeoutException
+                ? "the server did not respond in time"
+                : String.valueOf(error.getMessage()).lines().findFirst().orElse("");
+        String cause = error.getCause() instanceof UnknownHostException unknown
+                ? " Unknown host: " + unknown.getMessage()
+                : "";
+        return "Cannot use " + settings.describe() + ": " + reason + cause;
+    }
+
+    static SQLException unsuitable(String reason) {
+        return new SQLException(reason, UNSUITABLE);
+    }
+
+    static String stateOf(SQLException error) {
+        return Objects.requireNonNullElse(error.getSQLState(), "");
+    }
+}

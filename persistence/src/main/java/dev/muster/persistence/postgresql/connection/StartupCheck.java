@@ -1,0 +1,61 @@
+package dev.muster.persistence.postgresql.connection;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Checks the database before a node starts, so that a wrong setting is reported at once and with its cause. */
+public final class StartupCheck {
+    /**
+     * The store that a starting node has found.
+     *
+     * @param identity chosen at random when the tables were created; a restored dump has the same
+     * @param marker a random token that the check has written. Only the same database has it, and no earlier copy
+     */
+    public record Result(String identity, String marker) {}
+
+    private StartupCheck() {}
+
+    /**
+     * Connects once, and creates the tables if they are missing and the settings allow it.
+     *
+     * @throws IllegalStateException if the store cannot be used; the message gives the cause and the remedy
+     */
+    public static Result run(PostgresqlSettings settings) {
+        try (Connection connection = Connector.open(settings)) {
+            PostgresqlSchema.StoreRow store =
+                    PostgresqlSchema.open(connection, settings.schema(), settings.createsSchema());
+            requireCompleteCopy(store);
+            long marker = RandomIds.next();
+            try (PreparedStatement insert = connection.prepareStatement(PostgresqlSchema.qualify(
+                    "WITH expired AS (DELETE FROM muster.writer WHERE seen_at < now() - make_interval(days => ?)) INSERT INTO muster.writer (id, writes) VALUES (?, 0)",
+                    settings.schema()))) {
+                insert.setInt(1, (int) WriteCounter.ROW_RETENTION.toDays());
+                insert.setLong(2, marker);
+                insert.execute();
+            }
+            return new Result(store.identity(), Long.toString(marker));
+        } catch (SQLException unusable) {
+            throw new IllegalStateException(SqlErrors.describe(settings, unusable), unusable);
+        }
+    }
+
+    /** Returns whether the database contains the marker of another node's check. */
+    public static CompletableFuture<Boolean> hasMarker(Database database, String marker) {
+        return database.control()
+                .run(session -> !session.list(
+                                "SELECT id FROM muster.writer WHERE id::text = ?",
+                                List.of(marker),
+                                row -> row.getLong(1))
+                        .isEmpty());
+    }
+
+    static void requireCompleteCopy(PostgresqlSchema.StoreRow store) throws SQLException {
+        if (store.isImporting()) {
+            throw SqlErrors.unsuitable(
+                    "a SQLite store is being copied into it; wait for muster ctl journal copy, or run that command again if it was interrupted");
+        }
+    }
+}

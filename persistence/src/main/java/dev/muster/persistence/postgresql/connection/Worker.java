@@ -1,0 +1,237 @@
+package dev.muster.persistence.postgresql.connection;
+
+import dev.muster.persistence.StoreFault;
+import java.net.SocketTimeoutException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A thread with one connection, which it opens on demand and gives up when it has been idle for a minute.
+ *
+ * <p>If the connection fails, the worker sends the same batch on a new one until the requests expire, so a short outage or a failover reaches no caller. It never cancels a statement, because canceling a commit that waits for a standby would make it look successful. It abandons the connection instead.
+ */
+final class Worker {
+    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration MAX_IDLE = Duration.ofMinutes(1);
+    private static final Duration MIN_BACKOFF = Duration.ofMillis(25);
+    private static final Duration MAX_BACKOFF = Duration.ofMillis(500);
+
+    private final Database database;
+    private final RequestQueue queue;
+    private final WriteCounter counter = new WriteCounter();
+    private final Thread thread;
+
+    private volatile @Nullable Session session;
+    private volatile List<? extends Request<?, ?>> currentBatch = List.of();
+    private volatile @Nullable StoreFault fault;
+
+    /** When the running statement was sent, or null if none is running. */
+    private volatile @Nullable Long sentNanos;
+
+    private long lastUsedNanos;
+    private int consecutiveFailures;
+
+    Worker(Database database, RequestQueue queue, String name) {
+        this.database = database;
+        this.queue = queue;
+        this.thread = new Thread(this::serveUntilClosed, "muster-postgresql-" + name);
+        thread.setDaemon(true);
+    }
+
+    Thread thread() {
+        return thread;
+    }
+
+    WriteCounter counter() {
+        return counter;
+    }
+
+    @Nullable
+    StoreFault fault() {
+        return fault;
+    }
+
+    List<? extends Request<?, ?>> currentBatch() {
+        return currentBatch;
+    }
+
+    /** Ends a statement that has run for too long. The socket's timeout covers only reads, but a write to a server that has vanished blocks too. */
+    void abortIfStuck(long nowNanos, Duration limit) {
+        Long sent = sentNanos;
+        Session stuck = session;
+        if (sent != null && stuck != null && nowNanos - sent >= limit.toNanos()) {
+            sentNanos = null;
+            Thread aborter = new Thread(() -> Connector.discard(stuck.connection()), thread.getName() + "-abort");
+            aborter.setDaemon(true);
+            aborter.start();
+        }
+    }
+
+    private void serveUntilClosed() {
+        try {
+            List<Request<?, ?>> batch;
+            while ((batch = queue.take(fault == null ? MAX_IDLE : PROBE_INTERVAL)) != null) {
+                if (!batch.isEmpty()) {
+                    serve(batch.get(0).operation(), batch);
+                } else if (fault != null) {
+                    probe();
+                } else if (System.nanoTime() - lastUsedNanos >= MAX_IDLE.toNanos()) {
+                    releaseConnection();
+                }
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        } finally {
+            releaseConnection();
+        }
+    }
+
+    @SuppressWarnings({"unchecked", "CatchingUnchecked"}) // A batch has one operation, and the thread must survive.
+    private <A, R> void serve(Operation<A, R> operation, List<Request<?, ?>> batch) throws InterruptedException {
+        currentBatch = batch;
+        try {
+            execute(operation, (List<Request<A, R>>) (List<?>) batch);
+        } catch (RuntimeException | Error unexpected) {
+            discardConnection();
+            batch.forEach(request -> request.abandon(unexpected));
+        } finally {
+            currentBatch = List.of();
+            lastUsedNanos = System.nanoTime();
+        }
+    }
+
+    private <A, R> void execute(Operation<A, R> operation, List<Request<A, R>> batch) throws InterruptedException {
+        while (!batch.stream().allMatch(Request::isAbandoned)) {
+            List<Request<A, R>> sent = List.of();
+            try {
+                Session open = getOrOpenSession();
+                sent = batch.stream().filter(Request::tryStartAttempt).toList();
+                if (!sent.isEmpty()) {
+                    sentNanos = System.nanoTime();
+                    operation.execute(open, sent);
+                    sentNanos = null;
+                    onSuccess();
+                    sent.stream()
+                            .filter(request -> !request.completeIfDecided())
+                            .forEach(this::defer);
+                }
+                return;
+            } catch (SQLException error) {
+                sentNanos = null;
+                if (!sent.isEmpty() && SqlErrors.categoryOf(error) != SqlErrors.Category.CONNECTION) {
+                    onRolledBack(operation, sent, error);
+                    return;
+                }
+                sent.forEach(request -> request.endAttempt(true));
+                database.countUnknownOutcomes(sent.stream()
+                        .filter(request -> operation.describeWrite(request.argument()) != null)
+                        .count());
+                discardConnection();
+                // One failure is no fault yet, because idle connections are closed by servers and firewalls.
+                onFailure(
+                        error,
+                        consecutiveFailures > 0
+                                || !SqlErrors.isTransient(error)
+                                || error.getCause() instanceof SocketTimeoutException);
+                if (!SqlErrors.isTransient(error) || database.isClosed()) {
+                    batch.forEach(request -> request.abandon(database.toException(error)));
+                    return;
+                }
+                Thread.sleep(Math.min(
+                        MAX_BACKOFF.toMillis(), MIN_BACKOFF.toMillis() << Math.min(consecutiveFailures - 1, 10)));
+            }
+        }
+    }
+
+    private <A, R> void onRolledBack(Operation<A, R> operation, List<Request<A, R>> batch, SQLException error)
+            throws InterruptedException {
+        batch.forEach(request -> request.endAttempt(false));
+        SqlErrors.Category category = SqlErrors.categoryOf(error);
+        if (category == SqlErrors.Category.CONTENTION) {
+            batch.forEach(this::defer);
+        } else if (category == SqlErrors.Category.DATA && batch.size() > 1) {
+            execute(operation, batch.subList(0, batch.size() / 2));
+            execute(operation, batch.subList(batch.size() / 2, batch.size()));
+        } else {
+            if (category == SqlErrors.Category.SERVER) {
+                onFailure(error, true);
+            }
+            batch.forEach(request -> request.abandon(database.toException(error)));
+        }
+    }
+
+    private void defer(Request<?, ?> request) {
+        if (request.isExpired(System.nanoTime())) {
+            request.abandon(new IllegalStateException("Timed out after "
+                    + database.settings().timeout().toSeconds() + " s, because another transaction in "
+                    + database.settings().describe() + " holds a lock. Look for it in pg_stat_activity."));
+        } else {
+            database.schedule(
+                    request.nextDeferral(),
+                    () -> queue.add(request),
+                    () -> request.abandon(new IllegalStateException(database.closedMessage())));
+        }
+    }
+
+    /** Tries a write, so that a fault clears even if it has stopped all traffic to this node. */
+    private void probe() {
+        try {
+            getOrOpenSession().write("SELECT muster.count_write(?, ?)", List.of(), row -> {});
+            onSuccess();
+        } catch (SQLException error) {
+            discardConnection();
+            onFailure(error, true);
+        }
+    }
+
+    private void onSuccess() {
+        consecutiveFailures = 0;
+        if (fault != null) {
+            fault = null;
+            database.onFaultChanged();
+        }
+    }
+
+    private void onFailure(SQLException error, boolean isFault) {
+        consecutiveFailures++;
+        if (SqlErrors.stateOf(error).equals(SqlErrors.WRITES_LOST)) {
+            database.onWritesLost();
+        } else if (isFault) {
+            fault = SqlErrors.toFault(database.settings(), error);
+            database.onFaultChanged();
+        }
+    }
+
+    private Session getOrOpenSession() throws SQLException {
+        Session open = session;
+        if (open == null) {
+            open = database.openSession(counter);
+            session = open;
+        }
+        return open;
+    }
+
+    private void discardConnection() {
+        Session broken = session;
+        session = null;
+        sentNanos = null;
+        counter.onConnectionLost();
+        if (broken != null) {
+            Connector.discard(broken.connection());
+        }
+    }
+
+    private void releaseConnection() {
+        Session idle = session;
+        if (idle != null) {
+            try {
+                idle.connection().close();
+                session = null;
+            } catch (SQLException | RuntimeException broken) {
+                discardConnection();
+            }
+        }
+    }
+}

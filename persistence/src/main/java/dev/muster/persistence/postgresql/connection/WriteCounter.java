@@ -1,0 +1,52 @@
+package dev.muster.persistence.postgresql.connection;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the transactions of one thread, in step with a row of the {@code writer} table.
+ *
+ * <p>A standby receives commits in order. A server that has each thread's last acknowledged transaction therefore has everything that this node was ever promised, and one that lacks it has lost writes. Neither the timeline nor the system identifier could prove that.
+ */
+final class WriteCounter {
+    /** Rows that were not written for this long are removed when a node starts. */
+    static final Duration ROW_RETENTION = Duration.ofDays(7);
+
+    /** How long a count is checked. It is far below {@link #ROW_RETENTION}, so a removed row never looks like a loss. */
+    private static final Duration MAX_AGE = Duration.ofDays(1);
+
+    /** A writer's row, as it is after one of its transactions. */
+    record Count(long writerId, long writes, long atNanos) {
+        boolean isRecent() {
+            return System.nanoTime() - atNanos < MAX_AGE.toNanos();
+        }
+    }
+
+    private volatile @Nullable Count acknowledged;
+    private boolean needsNewRow;
+
+    /** Returns the count for the next transaction. Only the owning thread calls this. */
+    Count next() {
+        Count last = lastAcknowledged();
+        return last == null || needsNewRow
+                ? new Count(RandomIds.next(), 1, System.nanoTime())
+                : new Count(last.writerId(), last.writes() + 1, System.nanoTime());
+    }
+
+    void onAcknowledged(Count count) {
+        acknowledged = count;
+        needsNewRow = false;
+    }
+
+    /** Moves on to another row, because an abandoned transaction may hold the lock on the current one. */
+    void onConnectionLost() {
+        needsNewRow = true;
+    }
+
+    /** Returns the count that the server must have, or null if there is no recent one. Thread safe. */
+    @Nullable
+    Count lastAcknowledged() {
+        Count last = acknowledged;
+        return last != null && last.isRecent() ? last : null;
+    }
+}
