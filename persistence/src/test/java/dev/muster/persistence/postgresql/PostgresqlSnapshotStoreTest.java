@@ -1,0 +1,11 @@
+package dev.muster.persistence.postgresql;
+
+import com.typesafe.config.Config;
+import dev.muster.persistence.SnapshotStoreContract;
+
+class PostgresqlSnapshotStoreTest extends SnapshotStoreContract {
+    @Override
+    protected Config snapshotStore() {
+        return TestPostgresql.shared();
+    }
+}

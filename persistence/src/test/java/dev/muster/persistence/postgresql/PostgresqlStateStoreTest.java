@@ -1,0 +1,11 @@
+package dev.muster.persistence.postgresql;
+
+import com.typesafe.config.Config;
+import dev.muster.persistence.StateStoreContract;
+
+class PostgresqlStateStoreTest extends StateStoreContract {
+    @Override
+    protected Config stateStore() {
+        return TestPostgresql.shared();
+    }
+}

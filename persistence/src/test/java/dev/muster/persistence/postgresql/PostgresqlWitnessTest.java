@@ -1,0 +1,18 @@
+package dev.muster.persistence.postgresql;
+
+import com.typesafe.config.Config;
+import dev.muster.membership.Witness;
+import dev.muster.persistence.WitnessContract;
+import org.apache.pekko.actor.ActorSystem;
+
+class PostgresqlWitnessTest extends WitnessContract {
+    @Override
+    protected Config plugins() {
+        return TestPostgresql.shared();
+    }
+
+    @Override
+    protected Witness witness(ActorSystem system, String clusterName) {
+        return PostgresqlStore.of(system).witness(clusterName);
+    }
+}
