@@ -19,17 +19,20 @@ import picocli.CommandLine.Option;
  * Cassandra tables.
  */
 public final class SchemaCommand {
-    private static final String USAGE = """
-            usage: muster ctl schema --print | --apply [OPTIONS]
+    /** The help text for the options. */
+    public static final String OPTIONS_USAGE = """
               --copies N               the replication factor of a new keyspace; default 3
               --copies DC=N,...        the same for several data centers
             """ + ServerOptions.USAGE;
+
+    private static final String USAGE = "usage: muster ctl schema --print | --apply [OPTIONS]\n" + OPTIONS_USAGE;
 
     private static final String FACTOR_PATTERN = "[1-9][0-9]?";
     private static final int DEFAULT_FACTOR = 3;
     private static final long APPLY_TIMEOUT_SECONDS = 300;
 
-    static final class Options {
+    /** The command's options, which can be parsed without the Cassandra driver. */
+    public static final class Options {
         String action = "";
 
         @Option(names = "--print", arity = "0")
@@ -48,6 +51,16 @@ public final class SchemaCommand {
 
         @Mixin
         ServerOptions servers = new ServerOptions();
+
+        /** Returns {@code --print}, {@code --apply} or an empty string. */
+        public String action() {
+            return action;
+        }
+
+        /** Returns the value of {@code --config}, or an empty string. */
+        public String configFile() {
+            return servers.configFile();
+        }
     }
 
     private SchemaCommand() {}
@@ -74,6 +87,11 @@ public final class SchemaCommand {
     static String run(List<String> arguments) {
         Options options = new Options();
         CommandArguments.parse(options, arguments, word -> false, USAGE);
+        return run(options);
+    }
+
+    /** Runs the command with options that are already parsed, and returns the text to print. */
+    public static String run(Options options) {
         CassandraSettings settings = CassandraSettings.from(options.servers.config());
         KeyspaceReplication requested =
                 parseReplicationFactors(options.copies, settings.driver().getString(DriverSettings.DATACENTER));

@@ -44,6 +44,11 @@ public final class ServerOptions {
         overrides.put("muster.persistence.cassandra.keyspace", name);
     }
 
+    /** Returns the value of {@code --config}, or an empty string. */
+    public String configFile() {
+        return file;
+    }
+
     /**
      * Returns a root configuration built from the options, the environment, the configuration file and the defaults.
      *

@@ -7,7 +7,13 @@ import dev.muster.membership.NodeId;
 import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.persistence.cassandra.ServerOptions;
 import dev.muster.persistence.command.CommandArguments;
+import dev.muster.persistence.command.PostgresqlOptions;
 import dev.muster.persistence.command.StoreCommandResult;
+import dev.muster.persistence.command.StoreOption;
+import dev.muster.persistence.postgresql.PostgresqlWitness;
+import dev.muster.persistence.postgresql.connection.Database;
+import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
+import dev.muster.persistence.postgresql.connection.StartupCheck;
 import dev.muster.persistence.sqlite.DataOption;
 import dev.muster.persistence.sqlite.SqliteSettings;
 import dev.muster.persistence.sqlite.SqliteWitness;
@@ -19,7 +25,6 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 
@@ -37,13 +42,22 @@ public final class ClusterCommand {
               without                  removes permanently lost members, so that the others can continue without their former quorum;
                                        a dry run unless confirmed
               --they-are-stopped       confirms the removal. Make sure that these members are stopped and stay stopped: nothing else fences them
+              --store NAME             sqlite, postgresql or cassandra; default: the store that the other options belong to,
+                                       then $MUSTER_STORE, then sqlite
               --data FOLDER            where the SQLite journal is, as muster.data of the nodes; default $MUSTER_DATA, or muster-data
-            options for Cassandra, which is used if one of them is given or $MUSTER_STORE is cassandra:
-            """ + ServerOptions.USAGE;
+            options for PostgreSQL:
+            """ + PostgresqlOptions.USAGE
+            + "\noptions for Cassandra (--config also applies to PostgreSQL):\n" + ServerOptions.USAGE;
 
     private static final class Options {
         @Option(names = CONFIRM_FLAG, arity = "0")
         boolean isConfirmed;
+
+        @Mixin
+        StoreOption store = new StoreOption();
+
+        @Mixin
+        PostgresqlOptions postgresql = new PostgresqlOptions();
 
         @Mixin
         ServerOptions servers = new ServerOptions();
@@ -79,17 +93,15 @@ public final class ClusterCommand {
      * @throws IllegalStateException if the operation is unconfirmed or currently impossible; the record is then
      *     unchanged
      */
-    static String run(List<String> arguments, Map<String, String> environment) throws InterruptedException {
+    public static String run(List<String> arguments, Map<String, String> environment) throws InterruptedException {
         Options options = new Options(environment);
         ParseResult parsed = CommandArguments.parse(options, arguments, word -> !word.startsWith("--"), USAGE);
         ParsedCommand command = parseCommand(parsed.unmatched(), options.isConfirmed);
-        boolean isCassandra = parsed.matchedOptions().stream()
-                .map(OptionSpec::longestName)
-                .filter(name -> !name.equals(CONFIRM_FLAG))
-                .reduce((earlier, later) -> later)
-                .map(last -> !last.equals("--data"))
-                .orElse("cassandra".equalsIgnoreCase(environment.get("MUSTER_STORE")));
-        return isCassandra ? runOnCassandra(command, options.servers.config()) : runOnSqlite(command, options.data);
+        return switch (options.store.select(parsed, environment).orElse(StoreOption.Kind.SQLITE)) {
+            case SQLITE -> runOnSqlite(command, options.data);
+            case CASSANDRA -> runOnCassandra(command, options.servers.config());
+            case POSTGRESQL -> runOnPostgresql(command, options, environment);
+        };
     }
 
     private static ParsedCommand parseCommand(List<String> positionals, boolean isConfirmed) {
@@ -107,6 +119,20 @@ public final class ClusterCommand {
                 DataOption.requireExists(data.journalPath().toAbsolutePath().normalize());
         try (SqliteWitness witness = new SqliteWitness(SqliteSettings.of(journal), command.clusterName())) {
             return execute(command, new LostMemberRemover(witness, maxLeaseDuration(ConfigFactory.load())));
+        }
+    }
+
+    private static String runOnPostgresql(ParsedCommand command, Options options, Map<String, String> environment)
+            throws InterruptedException {
+        String configFile = options.servers.configFile();
+        PostgresqlSettings settings = options.postgresql.settings(environment, configFile);
+        Duration leaseDuration = maxLeaseDuration(options.postgresql.config(environment, configFile));
+        // Reports an unusable database at once, where the witness would retry until its timeout.
+        StartupCheck.run(settings);
+        try (Database database = Database.open(settings, () -> {})) {
+            return execute(
+                    command,
+                    new LostMemberRemover(new PostgresqlWitness(database, command.clusterName()), leaseDuration));
         }
     }
 

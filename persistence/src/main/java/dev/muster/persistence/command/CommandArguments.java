@@ -62,6 +62,6 @@ public final class CommandArguments {
     }
 
     public static IllegalArgumentException invalidArguments(String arguments, String usage) {
-        return new IllegalArgumentException("cannot use '" + arguments.strip() + "'; " + usage);
+        return new IllegalArgumentException("cannot use '" + Passwords.hide(arguments.strip()) + "'; " + usage);
     }
 }

@@ -1,6 +1,8 @@
 package dev.muster.persistence.command;
 
 import com.typesafe.config.ConfigException;
+import java.io.PrintStream;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 
 /**
@@ -11,17 +13,47 @@ import java.util.concurrent.Callable;
  */
 public record StoreCommandResult(int exitCode, String text) {
     /**
-     * Runs a command, prints its result and exits the JVM. An {@link IllegalStateException} exits with 1, and invalid
-     * arguments or settings exit with 2.
+     * Runs a command, prints its result and exits the JVM. An {@link IllegalStateException} exits with 1. Invalid
+     * arguments or settings and a missing driver exit with 2.
      */
     public static void runAndExit(Callable<StoreCommandResult> command) throws Exception {
+        // The application's logging may write to standard output, which must hold only the result, such as a script.
+        PrintStream output = System.out;
+        System.setOut(System.err);
         try {
             StoreCommandResult result = command.call();
-            System.out.println(result.text());
+            output.println(result.text());
+            if (output.checkError()) {
+                exit(1, "failed to write to standard output");
+            }
             System.exit(result.exitCode());
         } catch (IllegalArgumentException | ConfigException | IllegalStateException failed) {
-            System.err.println("muster ctl: " + failed.getMessage());
-            System.exit(failed instanceof IllegalStateException ? 1 : 2);
+            exit(failed instanceof IllegalStateException ? 1 : 2, String.valueOf(failed.getMessage()));
+        } catch (NoClassDefFoundError missing) {
+            exit(2, describeMissingDriver(missing));
         }
+    }
+
+    private static String describeMissingDriver(NoClassDefFoundError missing) {
+        String className = String.valueOf(missing.getMessage());
+        String store;
+        if (className.startsWith("org/postgresql/")) {
+            store = "PostgreSQL";
+        } else if (className.startsWith("org/sqlite/")) {
+            store = "SQLite";
+        } else if (className.startsWith("com/datastax/")) {
+            store = "Cassandra";
+        } else {
+            throw missing;
+        }
+        return "this command uses the " + store
+                + " store, whose driver is not on the class path; add dev.muster:muster-"
+                + store.toLowerCase(Locale.ROOT)
+                + ", or select another store with --store if the command has that option";
+    }
+
+    private static void exit(int exitCode, String message) {
+        System.err.println("muster ctl: " + Passwords.hide(message));
+        System.exit(exitCode);
     }
 }

@@ -44,8 +44,10 @@ import picocli.CommandLine.ScopeType;
             ClusterCommands.LogLevelCommand.class,
             DrainCommand.class
         },
-        footer = "%nIn a source checkout, ./muster ctl also has commands that work directly on the "
-                + "store: schema, cluster, and journal backup FILE|check|rescue.",
+        footer =
+                "%nThe commands schema, cluster, and journal backup FILE|check|rescue|copy work directly on the store. "
+                        + "Run them with ./muster ctl in a source checkout, or with the main class "
+                        + "dev.muster.persistence.ctl.StoreCtl on your application's class path.",
         exitCodeListHeading = "Exit codes:%n",
         exitCodeList = {
             "0:Success.",

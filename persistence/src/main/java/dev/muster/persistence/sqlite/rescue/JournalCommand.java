@@ -40,7 +40,7 @@ public final class JournalCommand {
      * @throws IllegalArgumentException if the arguments are invalid or the file is unusable; nothing is changed in that
      *     case
      */
-    static StoreCommandResult run(List<String> arguments, Map<String, String> environment) {
+    public static StoreCommandResult run(List<String> arguments, Map<String, String> environment) {
         DataOption data = new DataOption(environment);
         List<String> positionals;
         try {

@@ -1,0 +1,51 @@
+package dev.muster.persistence.ctl;
+
+import dev.muster.persistence.cluster.ClusterCommand;
+import dev.muster.persistence.command.CommandArguments;
+import dev.muster.persistence.command.StoreCommandResult;
+import dev.muster.persistence.sqlite.rescue.JournalCommand;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The main class of the commands that work directly on a store. It runs from the class path of any Muster application,
+ * and needs only the driver of the store that a command uses:
+ *
+ * <pre>{@code
+ * java -cp 'lib/*' dev.muster.persistence.ctl.StoreCtl schema --print --store postgresql
+ * }</pre>
+ */
+public final class StoreCtl {
+    private static final String USAGE = """
+            usage: muster ctl COMMAND [OPTIONS]
+              schema   prints or creates Muster's tables in PostgreSQL or Cassandra
+              journal  backs up, checks or rescues the SQLite store, or copies it to PostgreSQL
+              cluster  shows a cluster's voting members, or lets it continue without lost members
+            Run a command without arguments to list its options.""";
+
+    private StoreCtl() {}
+
+    /**
+     * Runs a command and exits the JVM: with 0 on success, 1 if the command failed or found a problem, and 2 if the
+     * arguments or settings are invalid or the store's driver is missing.
+     *
+     * @param arguments {@code schema}, {@code journal} or {@code cluster}, followed by that command's arguments
+     */
+    public static void main(String[] arguments) throws Exception {
+        StoreCommandResult.runAndExit(() -> run(List.of(arguments), System.getenv()));
+    }
+
+    static StoreCommandResult run(List<String> arguments, Map<String, String> environment) throws Exception {
+        if (arguments.isEmpty()) {
+            throw new IllegalArgumentException(USAGE);
+        }
+        List<String> rest = arguments.subList(1, arguments.size());
+        return switch (arguments.get(0)) {
+            case "schema" -> new StoreCommandResult(0, StoreSchemaCommand.run(rest, environment));
+            case "journal" -> JournalCommand.run(rest, environment);
+            case "cluster" -> new StoreCommandResult(0, ClusterCommand.run(rest, environment));
+            case "help", "--help", "-h" -> new StoreCommandResult(0, USAGE);
+            default -> throw CommandArguments.invalidArguments(arguments.get(0), USAGE);
+        };
+    }
+}
