@@ -50,6 +50,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
@@ -57,6 +58,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import javax.sql.DataSource;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -213,7 +215,7 @@ public final class Node implements AutoCloseable {
         if (coordination == null) {
             throw new IllegalStateException(
                     "locks, leaders and cells need a store that all nodes share: start each node with coordination(),"
-                            + " and with the same data(...) or cassandra(...)");
+                            + " and with the same data(...), postgresql(...) or cassandra(...)");
         }
         return coordination;
     }
@@ -518,6 +520,46 @@ public final class Node implements AutoCloseable {
         }
 
         /**
+         * Stores events and states in PostgreSQL 15 or later instead of SQLite, so that nodes on different machines can share them. This requires the dependency {@code dev.muster:muster-postgresql}. The first node creates the tables in the schema {@code muster}. Also set by {@code muster.store = postgresql} and {@code muster.persistence.postgresql.url}.
+         *
+         * <p>The credentials come from the URL's parameters, or from {@code muster.persistence.postgresql.user} and {@code password}.
+         *
+         * @param url a JDBC URL such as {@code jdbc:postgresql://db/shop}; list the primary and its standbys, as in {@code jdbc:postgresql://db1,db2/shop}, to follow a failover
+         */
+        public Builder postgresql(String url) {
+            Objects.requireNonNull(url, "url");
+            declarations = declarations.withDataSource(null);
+            return set("muster.store", "postgresql").set("muster.persistence.postgresql.url", url);
+        }
+
+        /**
+         * Like {@link #postgresql(String)}, with credentials. Also set by {@code muster.persistence.postgresql.user} and {@code password}. Credentials in the URL take precedence.
+         *
+         * @param url a JDBC URL such as {@code jdbc:postgresql://db/shop}
+         * @param user the database role
+         * @param password the role's password, which needs no quoting or escaping; trailing line breaks are ignored
+         */
+        public Builder postgresql(String url, String user, String password) {
+            Objects.requireNonNull(user, "user");
+            Objects.requireNonNull(password, "password");
+            return postgresql(url)
+                    .set("muster.persistence.postgresql.user", user)
+                    .set("muster.persistence.postgresql.password", password);
+        }
+
+        /**
+         * Like {@link #postgresql(String)}, but takes connections from a data source, and ignores the configured URL and credentials.
+         *
+         * <p>The node holds up to seven connections at a time. Do not share a small pool with code that keeps a connection while it waits for an entity. The node never closes the data source; close it after the node.
+         *
+         * @param dataSource supplies connections of the official PostgreSQL driver to the primary server
+         */
+        public Builder postgresql(DataSource dataSource) {
+            declarations = declarations.withDataSource(Objects.requireNonNull(dataSource, "dataSource"));
+            return set("muster.store", "postgresql");
+        }
+
+        /**
          * Stores events and states in Cassandra instead of SQLite, so that nodes on different machines can share them.
          * This requires the dependency {@code dev.muster:muster-cassandra}. Also set by {@code muster.store =
          * cassandra}, with the driver's own settings under {@code datastax-java-driver}.
@@ -768,7 +810,7 @@ public final class Node implements AutoCloseable {
          * <ul>
          *   <li>2 if the node fails to start;
          *   <li>4 if the node stops without having been closed, for example because the cluster removed it or it can
-         *       reach too few members;
+         *       reach too few members, or because PostgreSQL has lost acknowledged writes;
          *   <li>0 after an operator has drained the node with {@code muster ctl drain}.
          * </ul>
          *

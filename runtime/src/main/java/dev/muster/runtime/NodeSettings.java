@@ -3,6 +3,7 @@ package dev.muster.runtime;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.address.HostName;
+import dev.muster.persistence.store.Store;
 import dev.muster.sharding.placement.HostRoles;
 import dev.muster.sharding.placement.PlacementHost;
 import java.nio.file.Path;
@@ -297,7 +298,7 @@ public record NodeSettings(
     /**
      * The settings for the store that holds the events and states of entities.
      *
-     * @param store {@code muster.store}: {@code sqlite} for nodes on one machine, or {@code cassandra} for nodes on any
+     * @param store {@code muster.store}: {@code sqlite} for nodes on one machine, or {@code postgresql} or {@code cassandra} for nodes on any
      *     machine; default {@code sqlite}
      * @param data {@code muster.data}: the directory of the SQLite file, which is created when it is needed; default
      *     {@code muster-data}
@@ -308,7 +309,9 @@ public record NodeSettings(
             /** An SQLite file that the nodes of one machine share. */
             SQLITE,
             /** A Cassandra cluster, configured under {@code datastax-java-driver}. */
-            CASSANDRA
+            CASSANDRA,
+            /** A PostgreSQL database, configured under {@code muster.persistence.postgresql}. */
+            POSTGRESQL
         }
     }
 

@@ -139,6 +139,7 @@ class DurableKeysTest {
                                 "muster.durable-keys",
                                 "*"),
                         null,
+                        null,
                         List.of())
                 .config();
         ActorSystem<?> system = ActorSystem.create(Behaviors.empty(), "muster", config);

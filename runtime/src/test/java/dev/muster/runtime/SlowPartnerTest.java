@@ -37,6 +37,7 @@ class SlowPartnerTest {
         StartupPlan plan = StartupPlan.create(
                 Map.of("muster.cluster-name", "slow", "muster.port", partnerPort, "muster.seeds", List.of(seeds)),
                 null,
+                null,
                 List.of());
         ActorSystem<Void> partner = ActorSystem.create(Behaviors.empty(), "muster", plan.config());
         ClusterFormation.start(

@@ -5,12 +5,13 @@ import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.provider.StoreDescription;
 import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.persistence.sqlite.rescue.JournalBackup;
 import dev.muster.runtime.Node;
-import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.join.JoinCheck;
+import dev.muster.runtime.store.NodeStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,8 +42,8 @@ final class JournalEndpoints {
     /**
      * The response of {@code /muster/journal}.
      *
-     * @param place the SQLite file or the Cassandra keyspace
-     * @param bytes the size of the file and its write-ahead log; null for Cassandra
+     * @param place the SQLite file, the PostgreSQL schema or the Cassandra keyspace
+     * @param bytes the size of the file and its write-ahead log; null for a store on a server
      * @param faults the reasons why the store rejects writes, if it does
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -67,31 +68,31 @@ final class JournalEndpoints {
         List<String> faults = StoreHealth.of(node.system()).faults().stream()
                 .map(StoreFault::sentence)
                 .toList();
-        if (node.settings().storage().store() != NodeSettings.Storage.Store.SQLITE) {
-            return new JournalSize(
-                    "cassandra", config.getString("muster.persistence.cassandra.keyspace"), null, null, faults);
-        }
-        Path file = journalFile();
+        NodeStore store = NodeStore.of(node.system());
+        StoreDescription description = store.description();
+        Path file = description.file();
         return new JournalSize(
-                "sqlite",
-                file.toString(),
-                JournalFiles.totalBytes(file),
-                file.toFile().getUsableSpace(),
+                store.provider().name(),
+                description.place(),
+                file == null ? null : JournalFiles.totalBytes(file),
+                file == null ? null : file.toFile().getUsableSpace(),
                 faults);
     }
 
     /** Blocks until the backup has been written and verified. */
     BackupResult createBackup() {
         Long bytes = readSize().bytes();
-        if (bytes == null) {
+        StoreDescription store = NodeStore.of(node.system()).description();
+        Path file = store.file();
+        if (file == null || bytes == null) {
             throw new AdminRequestException(
-                    409, "the journal is in Cassandra, which is backed up with nodetool snapshot");
+                    409, "the journal is in " + store.product() + ", which is backed up with " + store.backupTool());
         }
         if (!isBackupRunning.compareAndSet(false, true)) {
             throw new AdminRequestException(409, "this node is already making a backup");
         }
         try {
-            return copyJournalTo(journalFile().resolveSibling("backups"), bytes);
+            return copyJournal(file, bytes);
         } catch (IOException | IllegalArgumentException failed) {
             throw new AdminRequestException(
                     409, "no backup was made: " + (failed instanceof IOException ? failed : failed.getMessage()));
@@ -100,7 +101,8 @@ final class JournalEndpoints {
         }
     }
 
-    private BackupResult copyJournalTo(Path directory, long bytes) throws IOException {
+    private BackupResult copyJournal(Path file, long bytes) throws IOException {
+        Path directory = file.resolveSibling("backups");
         SqliteFile.createFolder(directory);
         long free = directory.toFile().getUsableSpace();
         if (free < bytes + MIN_FREE_BYTES) {
@@ -110,12 +112,8 @@ final class JournalEndpoints {
                             + " MiB to spare, but [" + directory + "] has only " + free + " bytes free");
         }
         Path copy = directory.resolve("journal-" + TIMESTAMP_FORMAT.format(Instant.now()) + ".db");
-        String contents = JournalBackup.createFromRunningNode(journalFile(), copy);
+        String contents = JournalBackup.createFromRunningNode(file, copy);
         LOG.info("Backed up the journal to [{}] at an operator's request", copy);
         return new BackupResult(node.self().node().address(), copy.toString(), Files.size(copy), contents);
-    }
-
-    private Path journalFile() {
-        return node.settings().storage().data().resolve(JournalFiles.NAME).toAbsolutePath();
     }
 }

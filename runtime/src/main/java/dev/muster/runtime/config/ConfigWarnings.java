@@ -3,6 +3,7 @@ package dev.muster.runtime.config;
 import com.typesafe.config.Config;
 import dev.muster.membership.address.HostName;
 import dev.muster.persistence.cassandra.DriverVariables;
+import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.runtime.NodeSettings;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,6 +66,28 @@ public final class ConfigWarnings {
                             + "machine's name or address, and muster.bind-host to 0.0.0.0 to listen on all interfaces");
         }
         return warnings;
+    }
+
+    /** Returns a warning if PostgreSQL is configured but not selected. It names keys only, because values may be secret. */
+    public static List<String> forUnusedPostgresqlSettings(
+            NodeSettings settings, Config merged, boolean hasDataSource) {
+        if (settings.storage().store() == NodeSettings.Storage.Store.POSTGRESQL) {
+            return List.of();
+        }
+        List<String> given = new ArrayList<>();
+        for (String name : List.of("url", "user", "password")) {
+            String key = PostgresqlSettings.ROOT + "." + name;
+            if (merged.hasPath(key) && !merged.getString(key).isEmpty()) {
+                given.add(key);
+            }
+        }
+        if (hasDataSource) {
+            given.add("the builder's DataSource");
+        }
+        return given.isEmpty()
+                ? List.of()
+                : List.of("The PostgreSQL settings " + given + " have no effect, because muster.store is "
+                        + merged.getString("muster.store") + "; set it to postgresql");
     }
 
     /**

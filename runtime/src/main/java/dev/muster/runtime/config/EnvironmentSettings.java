@@ -175,6 +175,6 @@ final class EnvironmentSettings {
 
     private static boolean isKubernetesServiceVariable(String name, String value) {
         return SERVICE_VARIABLE.matcher(name).matches()
-                || SERVICE_ADDRESS.matcher(value).matches();
+                || (SERVICE_ADDRESS.matcher(value).matches() && !name.endsWith("_PASSWORD"));
     }
 }

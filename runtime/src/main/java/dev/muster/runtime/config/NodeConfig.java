@@ -8,6 +8,8 @@ import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.formation.ContactSourceReader;
+import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
+import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.runtime.ClusterTimings;
 import dev.muster.runtime.NodeSettings;
@@ -22,6 +24,7 @@ import dev.muster.runtime.join.JoinCheck;
 import dev.muster.runtime.join.PeerCertificates;
 import dev.muster.runtime.log.PekkoLog;
 import dev.muster.runtime.shutdown.PreShutdownHooks;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.placement.TypeRoles;
@@ -32,7 +35,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -87,7 +89,8 @@ public final class NodeConfig {
         required.put(
                 "muster.persistence.sqlite.file",
                 settings.storage().data().resolve(JournalFiles.NAME).toString());
-        required.putAll(persistencePluginSettings(settings.storage().store()));
+        StoreProvider store = NodeStore.providerOf(settings.storage().store(), null);
+        required.putAll(persistencePluginSettings(store));
         TlsSettings tls = settings.network().tls();
         required.put("pekko.remote.artery.transport", tls == null ? "tcp" : "tls-tcp");
         if (tls != null) {
@@ -99,6 +102,7 @@ public final class NodeConfig {
                 .withFallback(loggerSettings(application, merged))
                 .withFallback(
                         ConfigFactory.parseMap(tunedDefaults(settings.profile().timings())))
+                .withFallback(ConfigFactory.parseMap(store.pekkoDefaults()))
                 .withFallback(merged)
                 .resolve();
         return DirectConnections.areDirect(config)
@@ -162,7 +166,7 @@ public final class NodeConfig {
             Map.entry("pekko.cluster.configuration-compatibility-check.checkers.muster", JoinCheck.class.getName()),
             Map.entry(
                     "pekko.cluster.configuration-compatibility-check.sensitive-config-paths.muster",
-                    List.of("muster.tls", CASSANDRA_DRIVER, "javax")),
+                    List.of("muster.tls", PostgresqlSettings.ROOT, CASSANDRA_DRIVER, "javax")),
             Map.entry("pekko.cluster.jmx.multi-mbeans-in-same-jvm", "on"),
             Map.entry("pekko.coordinated-shutdown.exit-jvm", "off"),
             Map.entry("pekko.actor.serializers.muster-hello", HelloSerializer.class.getName()),
@@ -172,8 +176,8 @@ public final class NodeConfig {
                     "pekko.actor.serialization-identifiers",
                     Map.of("\"" + HelloSerializer.class.getName() + "\"", HelloSerializer.IDENTIFIER)));
 
-    private static Map<String, Object> persistencePluginSettings(NodeSettings.Storage.Store store) {
-        String path = "muster.persistence." + store.name().toLowerCase(Locale.ROOT);
+    private static Map<String, Object> persistencePluginSettings(StoreProvider store) {
+        String path = "muster.persistence." + store.name();
         return Map.of(
                 "pekko.persistence.journal.plugin",
                 path + ".journal",

@@ -9,9 +9,11 @@ import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.Profile;
 import dev.muster.runtime.TlsSettings;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.delivery.ReplyRetentionReader;
 import dev.muster.sharding.release.MessageRoles;
 import dev.muster.sharding.threads.BlockingLimits;
@@ -154,6 +156,8 @@ public final class SettingsReader {
                 return directory.path();
             } else if (key.endsWith(".password")) {
                 return String.valueOf(rawValue).replaceAll("[\\r\\n]+$", "");
+            } else if (key.equals(PostgresqlSettings.ROOT + ".url")) {
+                return SettingParser.trimAndUnquote(rawValue); // The parser's errors would repeat a password in it.
             } else if (PATH_KEYS.contains(key)) {
                 return SettingParser.parsePath(String.valueOf(rawValue));
             }
@@ -328,8 +332,9 @@ public final class SettingsReader {
             String fallback =
                     "pekko.persistence." + (plugin.equals("journal") ? plugin : "snapshot-store") + "-plugin-fallback";
             if (reference.hasPath(fallback)) {
-                for (String store : List.of("sqlite", "cassandra")) {
-                    String path = ROOT + ".persistence." + store + "." + plugin;
+                for (NodeSettings.Storage.Store store : NodeSettings.Storage.Store.values()) {
+                    String path = ROOT + ".persistence."
+                            + NodeStore.providerOf(store, null).name() + "." + plugin;
                     reference
                             .getConfig(fallback)
                             .entrySet()

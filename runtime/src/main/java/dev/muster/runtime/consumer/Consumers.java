@@ -1,10 +1,11 @@
 package dev.muster.runtime.consumer;
 
+import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.MembershipView;
-import dev.muster.persistence.cassandra.CassandraSettings;
+import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.runtime.Node;
-import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
@@ -81,10 +82,11 @@ public final class Consumers {
         }
         for (ConsumerDefinition<?> definition : definitions) {
             String typeName = sharding.storedName(definition.entityClass());
-            if (node.settings().storage().store() == NodeSettings.Storage.Store.CASSANDRA) {
-                requireFencedWrites(
-                        CassandraSettings.from(node.system().settings().config()), definition.name(), typeName);
-            }
+            requireFencedWrites(
+                    NodeStore.of(node.system()).provider(),
+                    node.system().settings().config(),
+                    definition.name(),
+                    typeName);
         }
         attach(new NodeConsumerHost(node, sharding));
     }
@@ -100,12 +102,11 @@ public final class Consumers {
      * Rejects an entity type with unfenced writes, because a stale writer could replace events that the consumer has
      * already handled.
      */
-    static void requireFencedWrites(CassandraSettings cassandraSettings, String name, String typeName) {
-        if (!cassandraSettings.isEachWriteFenced(typeName)) {
-            throw new IllegalArgumentException("the consumer [" + name + "] cannot read the events of " + typeName
-                    + ": the type is listed in muster.persistence.cassandra.stale-writes-found-at-recovery, "
-                    + "which lets a former owner overwrite acknowledged events; remove the type from that list");
-        }
+    static void requireFencedWrites(StoreProvider store, Config config, String name, String typeName) {
+        store.whyWritesAreUnfenced(config, typeName).ifPresent(reason -> {
+            throw new IllegalArgumentException(
+                    "the consumer [" + name + "] cannot read the events of " + typeName + ": " + reason);
+        });
     }
 
     /**

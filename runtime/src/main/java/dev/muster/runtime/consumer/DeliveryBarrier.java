@@ -1,10 +1,8 @@
 package dev.muster.runtime.consumer;
 
-import dev.muster.persistence.cassandra.CassandraStoreReader;
 import dev.muster.persistence.reading.StoreReader;
-import dev.muster.persistence.sqlite.SqliteStoreReader;
 import dev.muster.runtime.Node;
-import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.bridge.Forwarder;
 import dev.muster.sharding.bridge.UndeliveredMessages;
 import java.time.Duration;
@@ -12,7 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
@@ -85,10 +82,7 @@ final class DeliveryBarrier {
 
     /** Runs a query with a new store reader, because a reader has a single deadline for all of its calls. */
     private <T> T readFromStore(Function<UndeliveredMessages.StoreAccess, T> query) {
-        ExtendedActorSystem system = (ExtendedActorSystem) node.system().classicSystem();
-        try (StoreReader reader = node.settings().storage().store() == NodeSettings.Storage.Store.CASSANDRA
-                ? new CassandraStoreReader(system)
-                : new SqliteStoreReader(system)) {
+        try (StoreReader reader = NodeStore.open(node.system()).openReader()) {
             return query.apply(new StoreReaderAdapter(reader));
         }
     }

@@ -7,10 +7,9 @@ import dev.muster.membership.Witness;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationSettings;
-import dev.muster.persistence.cassandra.CassandraStore;
-import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.store.NodeStore;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
@@ -52,7 +51,7 @@ public final class ClusterJoiner {
      * Joins or forms a cluster, and blocks until this node is up or the deadline expires.
      *
      * @param self this node
-     * @param up completes when this node is up
+     * @param up completes when this node is up, or fails to abort the join
      * @throws StartFailure if a contact point is incompatible, or the deadline expires
      * @throws JoinDeadline.ClusterDissolvedException if the cluster that this node was forming or joining was abandoned
      */
@@ -61,6 +60,7 @@ public final class ClusterJoiner {
         ClusterFormation formation = startFormation(formationSettings(settings, self.contactPoint()));
         CountDownLatch upAndConfirmed = new CountDownLatch(2);
         up.thenRun(upAndConfirmed::countDown);
+        CompletableFuture<?> upOrAborted = up.toCompletableFuture();
         formation.confirmed().thenRun(upAndConfirmed::countDown);
         CompletableFuture<String> dissolved = formation.dissolved().toCompletableFuture();
         CompletionStage<Void> pendingHandshakes = CompletableFuture.completedFuture(null);
@@ -69,6 +69,9 @@ public final class ClusterJoiner {
                 handshake.incompatibility().ifPresent(failure -> {
                     throw failure;
                 });
+                if (upOrAborted.isCompletedExceptionally()) {
+                    throw new StartFailure("the join was aborted");
+                }
                 if (dissolved.isDone()) {
                     throw new JoinDeadline.ClusterDissolvedException(dissolved.join());
                 }
@@ -109,10 +112,7 @@ public final class ClusterJoiner {
         if (!hasJournal) {
             return ClusterFormation.start(system, formation, this::awaitCompatibleMembers);
         }
-        Witness witness = switch (settings.storage().store()) {
-            case SQLITE -> SqliteFile.witness(system.classicSystem(), settings.clusterName());
-            case CASSANDRA -> CassandraStore.witness(system.classicSystem(), settings.clusterName());
-        };
+        Witness witness = NodeStore.open(system).witness(settings.clusterName());
         return ClusterFormation.start(system, formation, this::awaitCompatibleMembers, witness);
     }
 

@@ -14,8 +14,10 @@ final class JoinCompatibility {
      * Returns why the local node must not join the remote one, or empty if it may.
      *
      * @param seed the host and port of the remote node, for the message
+     * @param journalRemedy what an operator should do if the nodes use different stores
      */
-    static Optional<String> findIncompatibility(String seed, Hello.Response local, Hello.Response remote) {
+    static Optional<String> findIncompatibility(
+            String seed, Hello.Response local, Hello.Response remote, String journalRemedy) {
         if (!local.clusterName().equals(remote.clusterName())) {
             return Optional.of("seed " + seed + " belongs to the cluster '" + remote.clusterName()
                     + "', but this node belongs to '" + local.clusterName()
@@ -45,16 +47,14 @@ final class JoinCompatibility {
             return Optional.of(
                     "seed " + seed + " keeps its events in the journal " + describeJournal(remote.journalIdentity())
                             + ", but this node in " + describeJournal(local.journalIdentity())
-                            + ", so an entity that moves would lose acknowledged writes; give all nodes on this "
-                            + "machine the same data directory (muster.data; a relative path depends on the working "
-                            + "directory), or give all nodes the same Cassandra cluster and keyspace");
+                            + ", so an entity that moves would lose acknowledged writes; " + journalRemedy);
         }
         if (remote.markerStatus() == Hello.MarkerStatus.MISSING) {
             return Optional.of("seed " + seed + " keeps its events in the journal "
                     + remote.journalIdentity().location() + ", but this node in "
                     + local.journalIdentity().location()
                     + ", and one of them is a copy of the other, so an entity that moves would lose "
-                    + "acknowledged writes; give all nodes on this machine the same data directory (muster.data)");
+                    + "acknowledged writes; " + journalRemedy);
         }
         return Optional.empty();
     }

@@ -67,7 +67,7 @@ final class JoinHandshake {
                     .equals(localResponse.protocolSummary().hash())) {
                 hasSeenOtherRelease = true;
             }
-            JoinCompatibility.findIncompatibility(contact.toString(), localResponse, remote)
+            JoinCompatibility.findIncompatibility(contact.toString(), localResponse, remote, journalVerifier.remedy())
                     .ifPresent(message -> incompatibility.complete(new StartFailure(message)));
             if (remote.markerStatus() != Hello.MarkerStatus.UNCLEAR) {
                 // only after the check, so that a thread that sees the response also sees its result

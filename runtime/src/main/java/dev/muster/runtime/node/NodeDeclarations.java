@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param settings the settings that were set in code, by key; they are validated at start-up
  * @param tls the TLS settings that were set in code, or null
+ * @param dataSource the source of PostgreSQL connections that was set in code, or null
  * @param entityTypes the application's entity types, without those that implement consumers and coordination
  * @param consumers the event consumers, whose names are unique
  * @param hasCoordination whether the node serves locks, leaders and cells
@@ -27,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 public record NodeDeclarations(
         Map<String, Object> settings,
         @Nullable TlsSettings tls,
+        @Nullable DataSource dataSource,
         List<EntityType<?>> entityTypes,
         List<ConsumerDefinition<?>> consumers,
         boolean hasCoordination,
@@ -40,22 +43,27 @@ public record NodeDeclarations(
     }
 
     public static NodeDeclarations empty() {
-        return new NodeDeclarations(Map.of(), null, List.of(), List.of(), false, (node, routes) -> {});
+        return new NodeDeclarations(Map.of(), null, null, List.of(), List.of(), false, (node, routes) -> {});
     }
 
     /** Adds settings, replacing earlier values of the same keys. */
     public NodeDeclarations withSettings(Map<String, ?> added) {
         Map<String, Object> merged = new LinkedHashMap<>(settings);
         merged.putAll(added);
-        return new NodeDeclarations(merged, tls, entityTypes, consumers, hasCoordination, routes);
+        return new NodeDeclarations(merged, tls, dataSource, entityTypes, consumers, hasCoordination, routes);
     }
 
     public NodeDeclarations withTls(TlsSettings newTls) {
-        return new NodeDeclarations(settings, newTls, entityTypes, consumers, hasCoordination, routes);
+        return new NodeDeclarations(settings, newTls, dataSource, entityTypes, consumers, hasCoordination, routes);
+    }
+
+    public NodeDeclarations withDataSource(@Nullable DataSource newDataSource) {
+        return new NodeDeclarations(settings, tls, newDataSource, entityTypes, consumers, hasCoordination, routes);
     }
 
     public NodeDeclarations withEntityType(EntityType<?> type) {
-        return new NodeDeclarations(settings, tls, append(entityTypes, type), consumers, hasCoordination, routes);
+        return new NodeDeclarations(
+                settings, tls, dataSource, append(entityTypes, type), consumers, hasCoordination, routes);
     }
 
     /**
@@ -67,15 +75,16 @@ public record NodeDeclarations(
         if (consumers.stream().anyMatch(other -> other.name().equals(consumer.name()))) {
             throw new IllegalArgumentException("there are two consumers with the name [" + consumer.name() + "]");
         }
-        return new NodeDeclarations(settings, tls, entityTypes, append(consumers, consumer), hasCoordination, routes);
+        return new NodeDeclarations(
+                settings, tls, dataSource, entityTypes, append(consumers, consumer), hasCoordination, routes);
     }
 
     public NodeDeclarations withCoordination() {
-        return new NodeDeclarations(settings, tls, entityTypes, consumers, true, routes);
+        return new NodeDeclarations(settings, tls, dataSource, entityTypes, consumers, true, routes);
     }
 
     public NodeDeclarations withRoutes(BiConsumer<Node, Routes> newRoutes) {
-        return new NodeDeclarations(settings, tls, entityTypes, consumers, hasCoordination, newRoutes);
+        return new NodeDeclarations(settings, tls, dataSource, entityTypes, consumers, hasCoordination, newRoutes);
     }
 
     private static <T> List<T> append(List<T> list, T element) {

@@ -10,9 +10,9 @@ import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.sqlite.JournalFiles;
-import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.join.NodeCertificates;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.ShardingCounters;
@@ -123,11 +123,10 @@ public final class NodeMetrics {
                         expiry.getEpochSecond()));
     }
 
-    /** Reports the size of the SQLite file and its write-ahead log. Cassandra has its own metrics. */
+    /** Reports the size of the SQLite file and its write-ahead log. Database servers have their own metrics. */
     private void addJournalSize() {
-        NodeSettings.Storage storage = node.settings().storage();
-        Path file = storage.data().resolve(JournalFiles.NAME);
-        if (storage.store() == NodeSettings.Storage.Store.SQLITE && Files.isRegularFile(file)) {
+        Path file = NodeStore.of(node.system()).description().file();
+        if (file != null && Files.isRegularFile(file)) {
             add("muster_journal_size_bytes", "Disk space used by the SQLite journal.", JournalFiles.totalBytes(file));
         }
     }

@@ -28,10 +28,14 @@ public final class ProcessTerminator {
      * JVM shutdown caused that.
      *
      * @param decisions supplies the node's downing decisions; called after the actor system has stopped
+     * @param lostWrites reports whether the node stopped because its store lost writes
      * @param isCloseRequested whether the application has closed the node
      */
     public static void exitWhenNodeStops(
-            ActorSystem<?> system, Supplier<List<Decision>> decisions, BooleanSupplier isCloseRequested) {
+            ActorSystem<?> system,
+            Supplier<List<Decision>> decisions,
+            LostWritesGuard lostWrites,
+            BooleanSupplier isCloseRequested) {
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
         CompletableFuture<CoordinatedShutdown.Reason> shutdownReason = new CompletableFuture<>();
         shutdown.addTask(CoordinatedShutdown.PhaseBeforeServiceUnbind(), "muster-process-end", () -> {
@@ -45,17 +49,16 @@ public final class ProcessTerminator {
         NodeDrain drain = NodeDrain.of(system);
         Runnable exitTask = () -> {
             CoordinatedShutdown.Reason reason = shutdownReason.join();
-            if (drain.isRequested()) {
+            if (drain.isRequested() && lostWrites.reason().isEmpty()) {
                 drain.awaitClosed();
                 System.err.println("muster: this node was drained by an operator");
                 System.exit(EXIT_CODE_DRAINED);
             } else if (!isCloseRequested.getAsBoolean() && !reason.equals(CoordinatedShutdown.jvmExitReason())) {
                 NodeShutdown.awaitTermination(system, NodeShutdown.CLOSE_TIMEOUT.toNanos());
-                System.err.println("muster: "
-                        + (reason.equals(CoordinatedShutdown.clusterDowningReason())
-                                ? describeDowning(decisions.get())
-                                : "the actor system terminated unexpectedly")
-                        + "; start the process again");
+                String cause = reason.equals(CoordinatedShutdown.clusterDowningReason())
+                        ? describeDowning(decisions.get())
+                        : "the actor system terminated unexpectedly";
+                System.err.println("muster: " + lostWrites.reason().orElse(cause + "; start the process again"));
                 System.exit(EXIT_CODE_STOPPED);
             }
         };

@@ -9,7 +9,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.provider.ServedStore;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.Profile;
@@ -26,6 +26,7 @@ import dev.muster.runtime.node.NodeComponents;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.node.NodePages;
 import dev.muster.runtime.node.TimelineRecorder;
+import dev.muster.runtime.shutdown.LostWritesGuard;
 import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.shutdown.ProcessTerminator;
 import dev.muster.runtime.shutdown.ResourceStack;
@@ -78,6 +79,7 @@ public final class NodeStartup {
 
     private final StartupPlan plan;
     private final ResourceStack resources;
+    private final LostWritesGuard lostWrites;
     private final ClusterJoiner joiner;
     private final ReleaseManager releaseManager;
     private final NodeComponents components;
@@ -105,7 +107,7 @@ public final class NodeStartup {
         }
     }
 
-    private record StartedNode(Node node, NodeShutdown shutdown) {}
+    private record StartedNode(Node node, NodeShutdown shutdown, LostWritesGuard lostWrites) {}
 
     /**
      * Implements {@link Node.Builder#start}.
@@ -122,7 +124,10 @@ public final class NodeStartup {
             StartedNode startedNode = startWithRetries(declarations, newNode);
             Node node = startedNode.node();
             ProcessTerminator.exitWhenNodeStops(
-                    node.system(), node.membership()::decisions, startedNode.shutdown()::isCloseRequested);
+                    node.system(),
+                    node.membership()::decisions,
+                    startedNode.lostWrites(),
+                    startedNode.shutdown()::isCloseRequested);
             return node;
         } catch (StartFailure failure) {
             try {
@@ -138,8 +143,8 @@ public final class NodeStartup {
     private static StartedNode startWithRetries(NodeDeclarations declarations, Function<NodeComponents, Node> newNode) {
         Application application = Application.of(declarations);
         return ContextClassLoaderFallback.callWithUsableLoader(() -> {
-            StartupPlan uncheckedPlan =
-                    StartupPlan.create(declarations.settings(), declarations.tls(), application.entityTypes());
+            StartupPlan uncheckedPlan = StartupPlan.create(
+                    declarations.settings(), declarations.tls(), declarations.dataSource(), application.entityTypes());
             long beginNanos = System.nanoTime();
             StartupPlan plan = uncheckedPlan.runPreflightChecks();
             JoinDeadline deadline = new JoinDeadline(plan.settings().network().joinTimeout());
@@ -154,15 +159,20 @@ public final class NodeStartup {
             JoinDeadline deadline,
             long beginNanos) {
         ResourceStack resources = new ResourceStack();
+        LostWritesGuard lostWrites = new LostWritesGuard();
         try {
-            NodeStartup startup = new NodeStartup(plan, application, resources);
+            NodeStartup startup = new NodeStartup(plan, application, resources, lostWrites);
             NodeComponents components = startup.components;
             Node node = newNode.apply(components);
             startup.run(node, deadline);
             components.startDuration().complete(Duration.ofNanos(System.nanoTime() - beginNanos));
-            return new StartedNode(node, components.shutdown());
+            return new StartedNode(node, components.shutdown(), lostWrites);
         } catch (Throwable e) {
             resources.close();
+            Optional<String> loss = lostWrites.reason();
+            if (loss.isPresent()) {
+                throw new StartFailure(loss.get(), e); // Whichever step has failed, this is the cause.
+            }
             if (e instanceof RuntimeException failed && !(e instanceof JoinDeadline.ClusterDissolvedException)) {
                 throw plan.toStartFailure(failed);
             }
@@ -173,23 +183,29 @@ public final class NodeStartup {
     /**
      * Opens every component except the web server. The order matters, because {@code resources} closes them in reverse.
      */
-    private NodeStartup(StartupPlan plan, Application application, ResourceStack resources) {
+    private NodeStartup(
+            StartupPlan plan, Application application, ResourceStack resources, LostWritesGuard lostWrites) {
         this.plan = plan;
+        this.lostWrites = lostWrites;
         this.resources = resources;
         NodeSettings settings = plan.settings();
 
-        SharedJournalVerifier journalVerifier = plan.openJournal(resources);
-        ActorSystem<?> system = ActorSystem.create(Behaviors.empty(), "muster", plan.config());
+        ActorSystem<?> system =
+                ActorSystem.create(Behaviors.empty(), "muster", plan.store().toSystemSetup(plan.config()));
         resources.add(() -> NodeShutdown.leaveAndTerminate(system, NodeShutdown.CLOSE_TIMEOUT));
-        journalVerifier.reportFaultsTo(StoreHealth.of(system));
-        this.joiner = new ClusterJoiner(system, settings, plan.handshakeResponse(), journalVerifier);
+        ServedStore store = plan.serveStore(system);
+        lostWrites.watch(system, store.whenWritesLost());
+        this.joiner = new ClusterJoiner(
+                system,
+                settings,
+                plan.handshakeResponse(),
+                new SharedJournalVerifier(store, plan.store().description().sharingAdvice()));
         NodeLease lease = NodeLease.of(system);
 
         // Membership and replication stop with the actor system, because updates must still reach the other
         // members while the node leaves.
         Membership membership = Membership.start(system);
-        CompletionStage<Void> unused =
-                journalVerifier.describeContents().thenAccept(contents -> logStart(plan, membership, contents));
+        CompletionStage<Void> unused = store.summarize().thenAccept(journal -> logStart(plan, membership, journal));
         Crdts crdts = startReplication(plan, system, membership, lease);
 
         NodeSettings.Hosting hosting = settings.hosting();
@@ -240,7 +256,7 @@ public final class NodeStartup {
     }
 
     /** Logs one line that identifies the version, the node, its cluster and its journal. */
-    private static void logStart(StartupPlan plan, Membership membership, Optional<String> contents) {
+    private static void logStart(StartupPlan plan, Membership membership, String journal) {
         OneLineLogger.of(Node.class)
                 .info(
                         "Starting Muster {} at {} in the cluster [{}], profile {}, {}",
@@ -248,7 +264,7 @@ public final class NodeStartup {
                         membership.self().node().address(),
                         plan.settings().clusterName(),
                         plan.settings().profile().name().toLowerCase(Locale.ROOT),
-                        plan.describeJournal(contents));
+                        journal);
     }
 
     /** Puts the opened components into service and returns when the node is up. */
@@ -295,7 +311,7 @@ public final class NodeStartup {
                 checks.checkBeforeJoin(awaitContract(releaseManager.readContract()));
             }
             awaitContract(releaseManager.joinContract());
-            joiner.join(self, selfUp, deadline);
+            joiner.join(self, lostWrites.guard(selfUp), deadline);
         } finally {
             subscription.close();
         }
@@ -309,7 +325,8 @@ public final class NodeStartup {
                 system.settings().config().getBoolean("muster.keep-rollback"));
         awaitLease();
         awaitDurableKeys();
-        if (CoordinatedShutdown.get(system).getShutdownReason().isPresent()) {
+        if (CoordinatedShutdown.get(system).getShutdownReason().isPresent()
+                || lostWrites.reason().isPresent()) {
             throw new StartFailure(
                     "this node stopped during startup, possibly because the cluster removed it; " + "start it again");
         }
@@ -320,9 +337,9 @@ public final class NodeStartup {
     }
 
     /** Waits for the release contract from the store. The start fails if this release would lose stored data. */
-    private static ReleaseContract awaitContract(CompletionStage<ReleaseContract> contract) {
+    private ReleaseContract awaitContract(CompletionStage<ReleaseContract> contract) {
         try {
-            return contract.toCompletableFuture().get(CONTRACT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            return lostWrites.guard(contract).get(CONTRACT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StartFailure(
@@ -344,7 +361,7 @@ public final class NodeStartup {
      */
     private void awaitLease() {
         try {
-            components.lease().granted().toCompletableFuture().get(LEASE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            lostWrites.guard(components.lease().granted()).get(LEASE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
@@ -358,10 +375,8 @@ public final class NodeStartup {
      */
     private void awaitDurableKeys() {
         try {
-            components
-                    .crdts()
-                    .restored(plan.settings().network().joinTimeout())
-                    .toCompletableFuture()
+            lostWrites
+                    .guard(components.crdts().restored(plan.settings().network().joinTimeout()))
                     .get();
         } catch (ExecutionException e) {
             throw new StartFailure(

@@ -1,19 +1,15 @@
 package dev.muster.runtime.startup;
 
-import com.typesafe.config.Config;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.address.HostName;
 import dev.muster.membership.address.SocketErrors;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.persistence.cassandra.CassandraStore;
-import dev.muster.persistence.sqlite.JournalFiles;
-import dev.muster.persistence.sqlite.SqliteFile;
+import dev.muster.persistence.provider.CheckedStore;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
-import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.TlsStores;
-import dev.muster.runtime.store.StoreDrivers;
+import dev.muster.runtime.store.NodeStore;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -22,7 +18,6 @@ import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.UnknownHostException;
-import java.nio.file.Path;
 import org.slf4j.Logger;
 
 /**
@@ -58,16 +53,13 @@ final class PreflightChecks {
         }
     }
 
-    /** Checks that the configured store is usable, and returns the identity of its journal. */
-    static Hello.JournalIdentity checkJournal(NodeSettings settings, Config config) {
-        StoreDrivers.requireDriver(settings.storage().store());
-        return switch (settings.storage().store()) {
-            case SQLITE -> {
-                requireSeedsOnThisMachine(settings.network());
-                yield checkSqliteFile(settings.storage().data());
-            }
-            case CASSANDRA -> checkCassandra(config);
-        };
+    /** Checks that the configured store is usable. */
+    static CheckedStore checkStore(NodeSettings settings, NodeStore store) {
+        store.requireDriver();
+        if (store.description().file() != null) {
+            requireSeedsOnThisMachine(settings.network());
+        }
+        return store.check();
     }
 
     /** Returns the configuration key that determines the port on which the node listens. */
@@ -138,37 +130,9 @@ final class PreflightChecks {
                     throw new StartFailure(
                             "the SQLite journal is shared by the nodes of one machine only, but the seed " + seed
                                     + " is on another machine and would not see this node's events; set "
-                                    + "muster.store to cassandra, or use seeds at this node's own address");
+                                    + "muster.store to postgresql or cassandra, or use seeds at this node's own address");
                 }
             }
-        }
-    }
-
-    private static Hello.JournalIdentity checkCassandra(Config config) {
-        try {
-            return new Hello.JournalIdentity(
-                    CassandraStore.check(config),
-                    "Cassandra's keyspace " + config.getString("muster.persistence.cassandra.keyspace"));
-        } catch (IllegalArgumentException | IllegalStateException e) {
-            throw new StartFailure(String.valueOf(e.getMessage()), e);
-        }
-    }
-
-    private static Hello.JournalIdentity checkSqliteFile(Path data) {
-        try {
-            SqliteFile.createFolder(data);
-        } catch (IOException e) {
-            throw new StartFailure(
-                    "cannot create the journal's directory " + data.toAbsolutePath()
-                            + "; a file may be in its place, or its parent is not writable: set muster.data to "
-                            + "a writable directory",
-                    e);
-        }
-        Path file = data.resolve(JournalFiles.NAME).toAbsolutePath().normalize();
-        try {
-            return new Hello.JournalIdentity(SqliteFile.check(file), String.valueOf(file.getParent()));
-        } catch (IllegalStateException e) {
-            throw new StartFailure(String.valueOf(e.getMessage()), e);
         }
     }
 }

@@ -4,10 +4,9 @@ import dev.muster.membership.Member;
 import dev.muster.membership.Membership;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
-import dev.muster.persistence.sqlite.JournalFiles;
-import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.node.NodeComponents;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.threads.EntityThreads;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,9 +44,7 @@ final class ReadinessChecks {
                         ? Optional.empty()
                         : Optional.of("this node has not yet received all replicated data from the other members"));
         if (needsJournal) {
-            readiness.require(
-                    "journal-writable",
-                    () -> checkJournalWritable(system, node.settings().storage()));
+            readiness.require("journal-writable", () -> checkJournalWritable(system));
         }
         readiness.require(
                 "staying",
@@ -62,13 +59,12 @@ final class ReadinessChecks {
         return status == Member.Status.UP ? Optional.empty() : Optional.of("this member is " + status);
     }
 
-    private static Optional<String> checkJournalWritable(ActorSystem<?> system, NodeSettings.Storage storage) {
-        Path journal = storage.data().resolve(JournalFiles.NAME);
-        boolean isFile = storage.store() == NodeSettings.Storage.Store.SQLITE;
+    private static Optional<String> checkJournalWritable(ActorSystem<?> system) {
+        Path journal = NodeStore.of(system).description().file();
         return StoreHealth.of(system).faults().stream()
                 .findFirst()
                 .map(StoreFault::sentence)
-                .or(() -> isFile && !Files.isWritable(journal)
+                .or(() -> journal != null && !Files.isWritable(journal)
                         ? Optional.of("cannot write to " + journal)
                         : Optional.empty());
     }

@@ -7,9 +7,8 @@ import com.typesafe.config.ConfigValueFactory;
 import dev.muster.membership.formation.MembershipConfigValidator;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.cassandra.DriverSettings;
-import dev.muster.persistence.sqlite.JournalFiles;
-import dev.muster.persistence.sqlite.ServedFile;
-import dev.muster.persistence.sqlite.SqliteSettings;
+import dev.muster.persistence.provider.CheckedStore;
+import dev.muster.persistence.provider.ServedStore;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.TlsSettings;
@@ -20,8 +19,7 @@ import dev.muster.runtime.config.SettingsReader;
 import dev.muster.runtime.join.DowningSettingValues;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.ProtocolExcerpt;
-import dev.muster.runtime.join.SharedJournalVerifier;
-import dev.muster.runtime.shutdown.ResourceStack;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
@@ -35,7 +33,9 @@ import java.io.PrintStream;
 import java.net.BindException;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import javax.sql.DataSource;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -47,14 +47,16 @@ import org.slf4j.Logger;
  * @param config the configuration of the actor system
  * @param types the entity types to host
  * @param protocol the protocol table of those types
- * @param journalIdentity the identity of the journal; {@code NONE} until {@link #runPreflightChecks} has determined it
+ * @param store the configured store
+ * @param checkedStore the result of {@link #runPreflightChecks}; null before that, and if the node stores nothing
  */
 public record StartupPlan(
         NodeSettings settings,
         Config config,
         List<EntityType<?>> types,
         ProtocolTable protocol,
-        Hello.JournalIdentity journalIdentity) {
+        NodeStore store,
+        @Nullable CheckedStore checkedStore) {
     private static final Logger LOG = OneLineLogger.of(StartupPlan.class);
 
     public StartupPlan {
@@ -65,10 +67,14 @@ public record StartupPlan(
      * Reads and validates the settings from all sources, and logs a warning for each one that has no effect.
      *
      * @param builderSettings the settings from the builder, by key
+     * @param dataSource the builder's source of PostgreSQL connections, or null
      * @throws StartFailure if a setting or an entity type is invalid
      */
     public static StartupPlan create(
-            Map<String, Object> builderSettings, @Nullable TlsSettings tls, List<EntityType<?>> types) {
+            Map<String, Object> builderSettings,
+            @Nullable TlsSettings tls,
+            @Nullable DataSource dataSource,
+            List<EntityType<?>> types) {
         FileDescriptorLimit.requireEnough();
         try {
             ReferenceConfCheck.requireAllModules();
@@ -79,9 +85,8 @@ public record StartupPlan(
             ProtocolTable protocol = ProtocolTable.of(types);
             Config config = NodeConfig.withTypes(NodeConfig.build(settings, merged, application, protocol), types);
             MembershipConfigValidator.validate(config);
-            if (settings.storage().store() == NodeSettings.Storage.Store.SQLITE) {
-                SqliteSettings.from(config);
-            }
+            NodeStore store = new NodeStore(settings.storage().store(), config, dataSource);
+            store.provider().validateSettings(config);
             PersistencePluginCheck.check(config);
             StoreChecks.validateConfig(config, types);
             ConfigWarnings.forSettings(settings).forEach(LOG::warn);
@@ -90,7 +95,9 @@ public record StartupPlan(
                             System.getProperties().stringPropertyNames(), builderSettings.keySet())
                     .forEach(LOG::warn);
             ConfigWarnings.forOverriddenPekkoSettings(application, config).forEach(LOG::warn);
-            return new StartupPlan(settings, config, types, protocol, Hello.JournalIdentity.NONE);
+            ConfigWarnings.forUnusedPostgresqlSettings(settings, merged, dataSource != null)
+                    .forEach(LOG::warn);
+            return new StartupPlan(settings, config, types, protocol, store, null);
         } catch (IllegalArgumentException | IllegalStateException | ConfigException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
         }
@@ -132,10 +139,14 @@ public record StartupPlan(
                 settings.clusterName(),
                 ProtocolExcerpt.of(protocol.hash(), protocol.entries()),
                 settings.hosting().shards(),
-                journalIdentity,
+                checkedStore == null ? Hello.JournalIdentity.NONE : identityOf(checkedStore),
                 Hello.VERSION,
                 Hello.MarkerStatus.NONE,
                 DowningSettingValues.fromConfig(config));
+    }
+
+    private static Hello.JournalIdentity identityOf(CheckedStore checked) {
+        return new Hello.JournalIdentity(checked.identity(), checked.location());
     }
 
     boolean hasDurableKeys() {
@@ -163,39 +174,25 @@ public record StartupPlan(
         if (!needsJournal()) {
             return this;
         }
-        Hello.JournalIdentity journalIdentity = PreflightChecks.checkJournal(settings, config);
+        CheckedStore checked = PreflightChecks.checkStore(settings, store);
         return new StartupPlan(
-                settings, NodeConfig.withJournal(config, journalIdentity), types, protocol, journalIdentity);
+                settings, NodeConfig.withJournal(config, identityOf(checked)), types, protocol, store, checked);
     }
 
     /**
-     * Opens the SQLite journal, if this node uses one, and keeps it open until {@code resources} is closed.
+     * Puts the store into service until the actor system terminates. Opens nothing if the node stores nothing.
      *
-     * @throws StartFailure if the file cannot be used
+     * @throws StartFailure if the store cannot be used
      */
-    SharedJournalVerifier openJournal(ResourceStack resources) {
-        if (!needsJournal() || settings.storage().store() != NodeSettings.Storage.Store.SQLITE) {
-            return new SharedJournalVerifier(null);
+    ServedStore serveStore(ClassicActorSystemProvider system) {
+        if (checkedStore == null) {
+            return () -> CompletableFuture.completedFuture("no journal, because no entity stores anything");
         }
         try {
-            return new SharedJournalVerifier(resources.add(ServedFile.open(config)));
+            return store.provider().serve(system, checkedStore);
         } catch (IllegalStateException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
         }
-    }
-
-    /** Describes the journal's location and contents for the startup log. */
-    String describeJournal(Optional<String> contents) {
-        if (!needsJournal()) {
-            return "no journal, because no entity stores anything";
-        }
-        return settings.storage().store() == NodeSettings.Storage.Store.SQLITE
-                ? "journal "
-                        + settings.storage().data().resolve(JournalFiles.NAME).toAbsolutePath()
-                        + contents.map(text -> " (" + text + ")").orElse("")
-                : "journal in Cassandra, keyspace "
-                        + config.getString("muster.persistence.cassandra.keyspace") + " at "
-                        + config.getStringList("datastax-java-driver.basic.contact-points");
     }
 
     /** Converts an exception from startup into a failure with a message for the operator. */

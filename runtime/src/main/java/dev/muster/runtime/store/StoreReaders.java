@@ -1,14 +1,11 @@
 package dev.muster.runtime.store;
 
-import dev.muster.persistence.cassandra.CassandraStoreReader;
 import dev.muster.persistence.reading.StoreReader;
-import dev.muster.persistence.sqlite.SqliteStoreReader;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.sharding.startup.StoreView;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
@@ -18,10 +15,7 @@ public final class StoreReaders {
 
     /** Opens a reader for one task; the caller closes it. */
     public static StoreReader open(ClassicActorSystemProvider system, NodeSettings settings) {
-        ExtendedActorSystem classic = (ExtendedActorSystem) system.classicSystem();
-        return settings.storage().store() == NodeSettings.Storage.Store.SQLITE
-                ? new SqliteStoreReader(classic)
-                : new CassandraStoreReader(classic);
+        return NodeStore.open(system).openReader();
     }
 
     /**

@@ -1,4 +1,4 @@
-/** Locates the driver and opens readers for the store that a node is configured with. */
+/** Selects the store that a node is configured with, and gives the rest of the runtime access to it. */
 @NullMarked
 package dev.muster.runtime.store;
 

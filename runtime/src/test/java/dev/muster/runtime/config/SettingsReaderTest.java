@@ -145,7 +145,7 @@ class SettingsReaderTest {
                         + "(set muster.weight or muster.zone instead), was 'muster-zone-a'",
                 "muster.join-timeout = 10 ms | muster.join-timeout must be between 1 s and 10 min, was 10 ms",
                 "muster.profile = wan | muster.profile must be local or lan, was wan",
-                "muster.store = oracle | muster.store must be sqlite or cassandra, was oracle",
+                "muster.store = oracle | muster.store must be sqlite, cassandra or postgresql, was oracle",
                 "muster.seeds = [localhost] | muster.seeds must be host:port with a port between 1 and 65535, was 'localhost'",
                 "muster.seeds = [\"a:0\"] | muster.seeds must be host:port with a port between 1 and 65535, was 'a:0'",
                 "muster.initial-nodes = -1 | muster.initial-nodes must be between 0 and 1000, was -1",

@@ -9,8 +9,10 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.persistence.cassandra.CassandraSettings;
+import dev.muster.persistence.provider.CassandraProvider;
+import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.EntitySettings;
@@ -267,17 +269,17 @@ class ConsumersTest {
 
     @Test
     void an_entity_type_with_unfenced_writes_cannot_have_consumers() {
-        CassandraSettings store =
-                CassandraSettings.from(ConfigFactory.parseString("""
+        StoreProvider store = new CassandraProvider();
+        Config config = ConfigFactory.parseString("""
                         muster.persistence.cassandra.stale-writes-found-at-recovery = [Order]
                         datastax-java-driver.basic.contact-points = ["127.0.0.1:9042"]
                         datastax-java-driver.basic.load-balancing-policy.local-datacenter = here
-                        """).withFallback(ConfigFactory.load()));
+                        """).withFallback(ConfigFactory.load());
 
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> Consumers.requireFencedWrites(store, "bills", "Order"))
+                .isThrownBy(() -> Consumers.requireFencedWrites(store, config, "bills", "Order"))
                 .withMessageContaining("remove the type from that list");
-        Consumers.requireFencedWrites(store, "bills", "Bill");
+        Consumers.requireFencedWrites(store, config, "bills", "Bill");
     }
 
     private Node.Builder builder() {

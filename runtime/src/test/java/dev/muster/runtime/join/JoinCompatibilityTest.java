@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import java.io.NotSerializableException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -35,14 +36,14 @@ class JoinCompatibilityTest {
 
     @Test
     void identical_nodes_are_compatible() {
-        assertThat(JoinCompatibility.findIncompatibility("a:1", OWN, OWN)).isEmpty();
+        assertThat(findIncompatibility("a:1", OWN, OWN)).isEmpty();
     }
 
     @Test
     void reports_a_different_cluster_name() {
         Hello.Response theirs = response("shop", "h2", List.of(), 1);
 
-        assertThat(JoinCompatibility.findIncompatibility("a:1", OWN, theirs))
+        assertThat(findIncompatibility("a:1", OWN, theirs))
                 .hasValue("seed a:1 belongs to the cluster 'shop', but this node belongs to 'demo'; correct "
                         + "the cluster name, or use seeds of this node's own cluster");
     }
@@ -53,11 +54,11 @@ class JoinCompatibilityTest {
                 ofFirstRelease(response("demo", "h2", List.of("Counter/add", "Counter/get", "Counter/set"), 256));
         Hello.Response fewer = ofFirstRelease(response("demo", "h2", List.of("Counter/get", "Counter/set"), 256));
 
-        assertThat(JoinCompatibility.findIncompatibility("a:1", OWN, more))
+        assertThat(findIncompatibility("a:1", OWN, more))
                 .hasValue("seed a:1 has a different protocol table: only the seed has [Counter/set]; it runs "
                         + "an earlier version of Muster, so keep the entities and messages the same on all "
                         + "nodes until all of them run this version");
-        assertThat(JoinCompatibility.findIncompatibility("a:1", OWN, fewer))
+        assertThat(findIncompatibility("a:1", OWN, fewer))
                 .hasValueSatisfying(text -> assertThat(text).contains("only this node has [Counter/add]"));
     }
 
@@ -68,8 +69,8 @@ class JoinCompatibilityTest {
                 "demo", "h2", List.of("Counter request Add(by: long) -> long", "Counter request Get() -> long"), 256);
         Hello.Response other = response("demo", "h3", List.of("Counter request Add(by: UUID) -> long"), 256);
 
-        assertThat(JoinCompatibility.findIncompatibility("a:1", own, more)).isEmpty();
-        assertThat(JoinCompatibility.findIncompatibility("a:1", own, other))
+        assertThat(findIncompatibility("a:1", own, more)).isEmpty();
+        assertThat(findIncompatibility("a:1", own, other))
                 .hasValue(
                         "seed a:1 runs a release that is incompatible with this one: Counter: component by of"
                                 + " the request Add is written as UUID and read as long; give the new request a name of its own");
@@ -79,7 +80,7 @@ class JoinCompatibilityTest {
     void reports_a_different_number_of_shards() {
         Hello.Response theirs = response("demo", "h1", OWN.protocolSummary().lines(), 64);
 
-        assertThat(JoinCompatibility.findIncompatibility("a:1", OWN, theirs))
+        assertThat(findIncompatibility("a:1", OWN, theirs))
                 .hasValue(
                         "seed a:1 has 64 shards, but this node has 256; set muster.shards to the same number on all nodes");
     }
@@ -91,15 +92,15 @@ class JoinCompatibilityTest {
         Hello.Response oldest = answerWith("muster.downing.strategy = keep-oldest");
 
         assertThat(roundTrip(lan)).isEqualTo(lan);
-        assertThat(JoinCompatibility.findIncompatibility("a:1", lan, lan)).isEmpty();
-        assertThat(JoinCompatibility.findIncompatibility("a:1", lan, OWN))
+        assertThat(findIncompatibility("a:1", lan, lan)).isEmpty();
+        assertThat(findIncompatibility("a:1", lan, OWN))
                 .as("an earlier release")
                 .isEmpty();
-        assertThat(JoinCompatibility.findIncompatibility("a:1", local, lan))
+        assertThat(findIncompatibility("a:1", local, lan))
                 .hasValue("seed a:1 has muster.downing.profile = lan, but this node has local; set "
                         + "muster.profile, from which it is derived, to the same value on all nodes, "
                         + "because it determines which side of a partition survives");
-        assertThat(JoinCompatibility.findIncompatibility("a:1", lan, oldest))
+        assertThat(findIncompatibility("a:1", lan, oldest))
                 .hasValue("seed a:1 has muster.downing.strategy = keep-oldest, but this node has "
                         + "keep-majority; set it to the same value on all nodes, because it determines "
                         + "which side of a partition survives");
@@ -146,13 +147,11 @@ class JoinCompatibilityTest {
         Hello.Response here = answerWith(new Hello.JournalIdentity("aa", "/one/muster-data"));
         Hello.Response there = answerWith(new Hello.JournalIdentity("bb", "/two/muster-data"));
 
-        assertThat(JoinCompatibility.findIncompatibility("a:1", here, here)).isEmpty();
-        assertThat(JoinCompatibility.findIncompatibility("a:1", here, there))
+        assertThat(findIncompatibility("a:1", here, here)).isEmpty();
+        assertThat(findIncompatibility("a:1", here, there))
                 .hasValue("seed a:1 keeps its events in the journal /two/muster-data (identity bb), "
                         + "but this node in /one/muster-data (identity aa), so an entity that moves "
-                        + "would lose acknowledged writes; give all nodes on this machine the same "
-                        + "data directory (muster.data; a relative path depends on the working "
-                        + "directory), or give all nodes the same Cassandra cluster and keyspace");
+                        + "would lose acknowledged writes; use one store");
     }
 
     @Test
@@ -160,16 +159,13 @@ class JoinCompatibilityTest {
         Hello.Response here = answerWith(new Hello.JournalIdentity("aa", "/one/muster-data"));
         Hello.Response there = answerWith(new Hello.JournalIdentity("aa", "/two/muster-data"));
 
-        assertThat(JoinCompatibility.findIncompatibility("a:1", here, there)).isEmpty();
-        assertThat(JoinCompatibility.findIncompatibility(
-                        "a:1", here, there.withMarkerStatus(Hello.MarkerStatus.UNCLEAR)))
+        assertThat(findIncompatibility("a:1", here, there)).isEmpty();
+        assertThat(findIncompatibility("a:1", here, there.withMarkerStatus(Hello.MarkerStatus.UNCLEAR)))
                 .isEmpty();
-        assertThat(JoinCompatibility.findIncompatibility(
-                        "a:1", here, there.withMarkerStatus(Hello.MarkerStatus.MISSING)))
+        assertThat(findIncompatibility("a:1", here, there.withMarkerStatus(Hello.MarkerStatus.MISSING)))
                 .hasValue("seed a:1 keeps its events in the journal /two/muster-data, but this node in "
                         + "/one/muster-data, and one of them is a copy of the other, so an entity that "
-                        + "moves would lose acknowledged writes; give all nodes on this machine the "
-                        + "same data directory (muster.data)");
+                        + "moves would lose acknowledged writes; use one store");
     }
 
     /**
@@ -205,7 +201,7 @@ class JoinCompatibilityTest {
                 ofFirstRelease(response("demo", "h2", List.of("Paint.Colour enum " + constants + ",LAST"), 256));
 
         assertThat(roundTrip(more)).isEqualTo(more);
-        assertThat(JoinCompatibility.findIncompatibility("a:1", own, (Hello.Response) roundTrip(more)))
+        assertThat(findIncompatibility("a:1", own, (Hello.Response) roundTrip(more)))
                 .hasValueSatisfying(
                         text -> assertThat(text).contains("only this node has [Paint.Colour enum A_CONSTANT"));
     }
@@ -220,7 +216,7 @@ class JoinCompatibilityTest {
 
         assertThat(new HelloSerializer(system).toBinary(other)).hasSizeLessThan(200_000);
         assertThat(roundTrip(other)).isEqualTo(other);
-        assertThat(JoinCompatibility.findIncompatibility("a:1", own, other))
+        assertThat(findIncompatibility("a:1", own, other))
                 .hasValueSatisfying(
                         text -> assertThat(text).contains("entries are the same, so the difference is in a later"));
     }
@@ -275,5 +271,9 @@ class JoinCompatibilityTest {
     /** Random bytes can happen to be a valid frame, so they must decode to either a response or {@code Unreadable}. */
     private static void readNoise(HelloSerializer serializer, byte[] noise) throws NotSerializableException {
         assertThat(serializer.fromBinary(noise, "a")).isInstanceOfAny(Hello.Response.class, Hello.Unreadable.class);
+    }
+
+    private static Optional<String> findIncompatibility(String seed, Hello.Response local, Hello.Response remote) {
+        return JoinCompatibility.findIncompatibility(seed, local, remote, "use one store");
     }
 }

@@ -141,6 +141,6 @@ class StartupPlanTest {
     }
 
     private static StartupPlan plan(String key, String value) {
-        return StartupPlan.create(Map.of("muster.cluster-name", "demo", key, value), null, List.of());
+        return StartupPlan.create(Map.of("muster.cluster-name", "demo", key, value), null, null, List.of());
     }
 }

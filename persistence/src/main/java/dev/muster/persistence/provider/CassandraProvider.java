@@ -1,0 +1,66 @@
+package dev.muster.persistence.provider;
+
+import com.typesafe.config.Config;
+import dev.muster.persistence.cassandra.CassandraKeyspaceStore;
+import dev.muster.persistence.cassandra.CassandraSettings;
+import dev.muster.persistence.cassandra.CassandraStore;
+import dev.muster.persistence.cassandra.DriverSettings;
+import dev.muster.persistence.store.Store;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+
+/** Provides the store in a Cassandra keyspace. It has no join markers, because a keyspace is rarely copied by accident. */
+public final class CassandraProvider implements StoreProvider {
+    private static final String KEYSPACE = "muster.persistence.cassandra.keyspace";
+
+    @Override
+    public String name() {
+        return "cassandra";
+    }
+
+    @Override
+    public String driverClass() {
+        return "com.datastax.oss.driver.api.core.CqlSession";
+    }
+
+    /** Leaves the settings to {@link #check}, because their defaults come with the driver. */
+    @Override
+    public void validateSettings(Config config) {}
+
+    @Override
+    public StoreDescription describe(Config config) {
+        return new StoreDescription(
+                "Cassandra",
+                config.getString(KEYSPACE),
+                null,
+                "nodetool snapshot",
+                "give all nodes the same Cassandra cluster and keyspace");
+    }
+
+    @Override
+    public CheckedStore check(Config config) {
+        return new CheckedStore(CassandraStore.check(config), "Cassandra's keyspace " + config.getString(KEYSPACE), "");
+    }
+
+    @Override
+    public ServedStore serve(ClassicActorSystemProvider system, CheckedStore checked) {
+        Config config = system.classicSystem().settings().config();
+        String summary = "journal in Cassandra, keyspace " + config.getString(KEYSPACE) + " at "
+                + config.getStringList(DriverSettings.CONTACT_POINTS);
+        return () -> CompletableFuture.completedFuture(summary);
+    }
+
+    @Override
+    public Store storeOf(ClassicActorSystemProvider system) {
+        return CassandraKeyspaceStore.of(system);
+    }
+
+    @Override
+    public Optional<String> whyWritesAreUnfenced(Config config, String entityType) {
+        return CassandraSettings.from(config).isEachWriteFenced(entityType)
+                ? Optional.empty()
+                : Optional.of(
+                        "the type is listed in muster.persistence.cassandra.stale-writes-found-at-recovery, which lets a former owner overwrite acknowledged events; remove the type from that list");
+    }
+}

@@ -1,0 +1,10 @@
+package dev.muster.persistence.provider;
+
+/**
+ * The result of {@link StoreProvider#check}.
+ *
+ * @param identity chosen at random when the store was created; a copy of the store has the same
+ * @param location names the store in messages, including those of other nodes, so it contains no credentials
+ * @param marker the join marker if the check has written one, or else an empty string; see {@link ServedStore}
+ */
+public record CheckedStore(String identity, String location, String marker) {}

@@ -1,0 +1,95 @@
+package dev.muster.persistence.provider;
+
+import com.typesafe.config.Config;
+import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.sqlite.ServedFile;
+import dev.muster.persistence.sqlite.SqliteFile;
+import dev.muster.persistence.sqlite.SqliteSettings;
+import dev.muster.persistence.sqlite.SqliteStore;
+import dev.muster.persistence.store.Store;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+
+/** Provides the store in an SQLite file, which the nodes of one machine share. */
+public final class SqliteProvider implements StoreProvider {
+    @Override
+    public String name() {
+        return "sqlite";
+    }
+
+    @Override
+    public String driverClass() {
+        return "org.sqlite.JDBC";
+    }
+
+    @Override
+    public void validateSettings(Config config) {
+        SqliteSettings.from(config);
+    }
+
+    @Override
+    public StoreDescription describe(Config config) {
+        Path file = fileOf(config);
+        return new StoreDescription(
+                "SQLite",
+                file.toString(),
+                file,
+                "muster ctl journal backup",
+                "give all nodes on this machine the same data directory (muster.data; a relative path depends on the working directory), or give all nodes the same PostgreSQL database or Cassandra keyspace");
+    }
+
+    @Override
+    public CheckedStore check(Config config) {
+        Path directory = Objects.requireNonNull(fileOf(config).getParent());
+        try {
+            SqliteFile.createFolder(directory);
+        } catch (IOException e) {
+            throw new IllegalStateException(
+                    "cannot create the journal's directory " + directory
+                            + "; a file may be in its place, or its parent is not writable: set muster.data to a writable directory",
+                    e);
+        }
+        Path file = fileOf(config).normalize();
+        return new CheckedStore(SqliteFile.check(file), String.valueOf(file.getParent()), "");
+    }
+
+    @Override
+    public ServedStore serve(ClassicActorSystemProvider system, CheckedStore checked) {
+        Config config = system.classicSystem().settings().config();
+        ServedFile file = ServedFile.open(config);
+        system.classicSystem().registerOnTermination(file::close);
+        StoreHealth.of(system).watch(file::fault);
+        return new Served(file, fileOf(config));
+    }
+
+    @Override
+    public Store storeOf(ClassicActorSystemProvider system) {
+        return SqliteStore.of(system);
+    }
+
+    private static Path fileOf(Config config) {
+        return Path.of(config.getString("muster.persistence.sqlite.file")).toAbsolutePath();
+    }
+
+    private record Served(ServedFile file, Path path) implements ServedStore {
+        @Override
+        public CompletionStage<String> summarize() {
+            return file.contents()
+                    .exceptionally(failure -> "cannot be read now")
+                    .thenApply(contents -> "journal " + path + " (" + contents + ")");
+        }
+
+        @Override
+        public String marker() {
+            return file.mark();
+        }
+
+        @Override
+        public CompletionStage<Boolean> hasMarker(String marker) {
+            return file.hasMark(marker);
+        }
+    }
+}

@@ -1,0 +1,120 @@
+package dev.muster.runtime.store;
+
+import com.typesafe.config.Config;
+import dev.muster.persistence.postgresql.PostgresqlSetup;
+import dev.muster.persistence.provider.CassandraProvider;
+import dev.muster.persistence.provider.CheckedStore;
+import dev.muster.persistence.provider.PostgresqlProvider;
+import dev.muster.persistence.provider.SqliteProvider;
+import dev.muster.persistence.provider.StoreDescription;
+import dev.muster.persistence.provider.StoreProvider;
+import dev.muster.persistence.store.Store;
+import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.StartFailure;
+import java.util.Arrays;
+import java.util.List;
+import javax.sql.DataSource;
+import org.apache.pekko.actor.BootstrapSetup;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.setup.ActorSystemSetup;
+import org.apache.pekko.actor.setup.Setup;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The store that a node is configured with. {@link #providerOf} is the only place that chooses among the stores. The node's actor system carries this object in its setup. Thread safe.
+ */
+public final class NodeStore extends Setup {
+    private final StoreProvider provider;
+    private final Config config;
+    private final @Nullable DataSource dataSource;
+
+    /**
+     * Selects the store. Opens nothing, and needs no driver.
+     *
+     * @param config the configuration of the node's actor system
+     * @param dataSource the application's source of PostgreSQL connections, or null
+     */
+    public NodeStore(NodeSettings.Storage.Store kind, Config config, @Nullable DataSource dataSource) {
+        this.provider = providerOf(kind, dataSource);
+        this.config = config;
+        this.dataSource = dataSource;
+    }
+
+    /** Returns the provider of a kind of store. */
+    public static StoreProvider providerOf(NodeSettings.Storage.Store kind, @Nullable DataSource dataSource) {
+        return switch (kind) {
+            case SQLITE -> new SqliteProvider();
+            case CASSANDRA -> new CassandraProvider();
+            case POSTGRESQL -> new PostgresqlProvider(dataSource);
+        };
+    }
+
+    /** Returns the selection that a node's actor system was created with. */
+    public static NodeStore of(ClassicActorSystemProvider system) {
+        return system.classicSystem()
+                .settings()
+                .setup()
+                .get(NodeStore.class)
+                .orElseThrow(() -> new IllegalStateException("The actor system does not belong to a Muster node"));
+    }
+
+    /** Returns the store of a node's actor system, and opens it on first use. */
+    public static Store open(ClassicActorSystemProvider system) {
+        return of(system).provider.storeOf(system);
+    }
+
+    public StoreProvider provider() {
+        return provider;
+    }
+
+    public StoreDescription description() {
+        return provider.describe(config);
+    }
+
+    /** Returns the setup of an actor system that uses this store. */
+    public ActorSystemSetup toSystemSetup(Config systemConfig) {
+        ActorSystemSetup setup = ActorSystemSetup.create(BootstrapSetup.create(systemConfig), this);
+        return dataSource == null ? setup : setup.withSetup(new PostgresqlSetup(dataSource));
+    }
+
+    /**
+     * Checks that the driver is on the class path. An application may have any of the drivers, or none.
+     *
+     * @throws StartFailure if it is not
+     */
+    public void requireDriver() {
+        if (hasDriver(provider)) {
+            return;
+        }
+        List<String> available = Arrays.stream(NodeSettings.Storage.Store.values())
+                .map(kind -> providerOf(kind, null))
+                .filter(NodeStore::hasDriver)
+                .map(StoreProvider::name)
+                .toList();
+        throw new StartFailure("this node needs a store, and muster.store is " + provider.name()
+                + ", whose driver is not on the class path; add the dependency dev.muster:muster-" + provider.name()
+                + (available.isEmpty() ? "" : ", or set muster.store to " + String.join(" or ", available)));
+    }
+
+    /**
+     * Checks that the store is usable. Blocks.
+     *
+     * @throws StartFailure if it is not
+     */
+    public CheckedStore check() {
+        try {
+            return provider.check(config);
+        } catch (IllegalArgumentException | IllegalStateException e) {
+            throw new StartFailure(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    private static boolean hasDriver(StoreProvider provider) {
+        try {
+            Class.forName(provider.driverClass(), false, NodeStore.class.getClassLoader());
+            return true;
+        } catch (ClassNotFoundException missing) {
+            return false;
+        }
+    }
+}
