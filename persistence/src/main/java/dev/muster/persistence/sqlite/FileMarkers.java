@@ -14,12 +14,15 @@ final class FileMarkers {
      */
     static final int MAX_MARKERS = 1000;
 
+    static final String CREATE_TABLE =
+            "CREATE TABLE IF NOT EXISTS mark (number INTEGER PRIMARY KEY, text TEXT NOT NULL)";
+
     private FileMarkers() {}
 
     /** Writes a new random token into the journal file and returns it. Deletes the oldest tokens beyond the limit. */
     static String insertNew(JournalConnection db) throws SQLException {
         String marker = UUID.randomUUID().toString();
-        db.execute("CREATE TABLE IF NOT EXISTS mark (number INTEGER PRIMARY KEY, text TEXT NOT NULL)");
+        db.execute(CREATE_TABLE);
         db.update("INSERT INTO mark (text) VALUES (?)", marker);
         db.update("DELETE FROM mark WHERE number <= (SELECT max(number) FROM mark) - ?", MAX_MARKERS);
         return marker;

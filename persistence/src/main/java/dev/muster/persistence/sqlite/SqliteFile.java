@@ -4,8 +4,10 @@ import dev.muster.membership.Witness;
 import dev.muster.membership.log.OneLineLogger;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import org.apache.pekko.actor.ActorSystem;
 import org.slf4j.Logger;
 
@@ -43,6 +45,7 @@ public final class SqliteFile {
                     JournalConnection.open(SqliteSettings.of(file).withBusyTimeout(BUSY_TIMEOUT))) {
                 db.begin();
                 db.execute("ROLLBACK");
+                requireNotRetired(file, db);
                 identity = db.storeIdentity();
             }
             SqliteWitness.dropClusterRecordsIfFileUnused(file);
@@ -56,6 +59,15 @@ public final class SqliteFile {
             return identity;
         } catch (SQLException | IOException unusable) {
             throw new IllegalStateException(unusable.getMessage(), unusable);
+        }
+    }
+
+    private static void requireNotRetired(Path file, JournalConnection db) throws SQLException {
+        try (ResultSet trigger = db.query(Retirement.SELECT_TRIGGER)) {
+            Optional<String> notice = Retirement.readNotice(trigger);
+            if (notice.isPresent()) {
+                throw new SQLException("The journal file [" + file + "] is retired. " + notice.get());
+            }
         }
     }
 

@@ -2,6 +2,7 @@ package dev.muster.persistence.sqlite;
 
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 
 /** Creates and migrates the tables of a journal file. The file's {@code user_version} holds the schema version. */
@@ -88,6 +89,20 @@ final class SqliteSchema {
         readVersion(db);
     }
 
+    /** Like {@link #requireCompatible}, but also rejects a file that is empty or has an older schema version. */
+    static void requireCurrent(Statement statement) throws SQLException {
+        try (ResultSet header = statement.executeQuery(SELECT_HEADER)) {
+            int version = readVersion(header);
+            if (version < VERSION) {
+                throw new SQLException(
+                        version == 0
+                                ? "The journal file is empty."
+                                : "The journal file has schema version " + version
+                                        + "; start a node on it once to upgrade it.");
+            }
+        }
+    }
+
     /**
      * Creates the tables in an empty file, or migrates a file with an older schema, which older releases can then no
      * longer open. Rejects a file that belongs to another application or has a newer schema version.
@@ -121,22 +136,26 @@ final class SqliteSchema {
     /** Returns the file's schema version, or 0 if it is empty. Throws if the file is not compatible. */
     private static int readVersion(JournalConnection db) throws SQLException {
         try (ResultSet header = db.query(SELECT_HEADER)) {
-            header.next();
-            int version = header.getInt(1);
-            if (header.getLong(3) == 0 && version == 0) {
-                return 0;
-            }
-            if (header.getLong(2) != APPLICATION_ID) {
-                throw new SQLException(
-                        "The journal file is a SQLite database of another application; choose another file.");
-            }
-            if (version > VERSION) {
-                throw new SQLException(
-                        "The journal file has schema version " + version + ", but this release supports only " + VERSION
-                                + "; run the release that wrote it or a later one.");
-            }
-            return version;
+            return readVersion(header);
         }
+    }
+
+    private static int readVersion(ResultSet header) throws SQLException {
+        header.next();
+        int version = header.getInt(1);
+        if (header.getLong(3) == 0 && version == 0) {
+            return 0;
+        }
+        if (header.getLong(2) != APPLICATION_ID) {
+            throw new SQLException(
+                    "The journal file is a SQLite database of another application; choose another file.");
+        }
+        if (version > VERSION) {
+            throw new SQLException(
+                    "The journal file has schema version " + version + ", but this release supports only " + VERSION
+                            + "; run the release that wrote it or a later one.");
+        }
+        return version;
     }
 
     private static void migrate(JournalConnection db, int fromVersion) throws SQLException {
