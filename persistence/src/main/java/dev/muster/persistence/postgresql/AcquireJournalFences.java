@@ -47,6 +47,14 @@ enum AcquireJournalFences implements Operation<AcquireJournalFences.Claim, Journ
     /** Returns an entity's row as it is, after creating it without an owner if it is missing. */
     static JournalFence openWithoutFence(Session session, String persistenceId) throws SQLException {
         Claim claim = Claim.of(persistenceId);
+        // Reading first avoids waiting for a locked row, which would delay all recoveries.
+        List<JournalFence> existing = session.list(
+                "SELECT key, epoch, owner, last_nr FROM muster.entity WHERE id = ?",
+                List.of(claim.id()),
+                row -> JournalFence.read(row.getLong("key"), row));
+        if (!existing.isEmpty()) {
+            return existing.get(0);
+        }
         return session.list(
                         """
         INSERT INTO muster.entity AS e (id, type, slice, epoch, owner) VALUES (?, nullif(?, ''::bytea), ?, 0, 0)

@@ -50,10 +50,10 @@ enum DeleteEvents implements Operation<DeleteEvents.Deletion, Integer> {
         Deletion deletion = request.argument();
         JournalFence fence = deletion.fence();
         RuntimeException rejection = fence.findRejection(deletion.persistenceId(), JournalFence.read(fence.key(), row));
-        long bound = deletion.toSequenceNr() == Long.MAX_VALUE ? fence.lastNr() : deletion.toSequenceNr();
+
         if (rejection == null
                 || deletion.isMarked()
-                || (request.mayHaveBeenApplied() && row.getLong("deleted_to") >= bound)) {
+                || (request.mayHaveBeenApplied() && row.getLong("deleted_to") >= deletion.toSequenceNr())) {
             request.succeed(row.getInt("removed"));
         } else {
             request.fail(rejection);

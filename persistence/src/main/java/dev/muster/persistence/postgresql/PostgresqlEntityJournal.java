@@ -61,9 +61,10 @@ final class PostgresqlEntityJournal implements EntityJournal {
 
     @Override
     public CompletableFuture<?> deleteTo(long sequenceNr) {
+        // An open bound would let a request that arrives late delete events that were stored after it.
         return heldFence()
-                .thenCompose(
-                        held -> deleteInPortions(new DeleteEvents.Deletion(persistenceId, held, sequenceNr, false)));
+                .thenCompose(held -> deleteInPortions(new DeleteEvents.Deletion(
+                        persistenceId, held, sequenceNr == Long.MAX_VALUE ? held.lastNr() : sequenceNr, false)));
     }
 
     private CompletableFuture<Boolean> deleteInPortions(DeleteEvents.Deletion deletion) {
@@ -71,9 +72,7 @@ final class PostgresqlEntityJournal implements EntityJournal {
                 .cleanup()
                 .submit(DeleteEvents.INSTANCE, deletion)
                 .thenCompose(removedRows -> {
-                    if (deletion.toSequenceNr() < Long.MAX_VALUE) {
-                        adopt(deletion.fence().withLastNr(deletion.toSequenceNr()));
-                    }
+                    adopt(deletion.fence().withLastNr(deletion.toSequenceNr()));
                     context.log().onEventsDeleted(removedRows);
                     return removedRows < DeleteEvents.MAX_ROWS
                             ? CompletableFuture.completedFuture(true)

@@ -4,7 +4,8 @@
 --
 -- Every function that writes is one transaction for many entities. It skips locked rows instead of waiting for them, so
 -- that one entity cannot delay the others, and the node sends the skipped requests again. The planner settings keep
--- plans that were made on empty tables good when the tables have grown.
+-- plans that were made on empty tables good when the tables have grown. The lock timeouts keep backends from piling up
+-- behind a table lock, where they would not notice that the node has disconnected.
 
 DO $$
 BEGIN
@@ -93,6 +94,7 @@ INSERT INTO muster.log_cursor VALUES ('head', 0), ('sweep', 0);
 CREATE TABLE muster.writer (
     id bigint PRIMARY KEY,
     writes bigint NOT NULL,
+    is_retired boolean NOT NULL DEFAULT false,
     seen_at timestamptz NOT NULL DEFAULT now()) WITH (fillfactor = 20);
 
 CREATE TABLE muster.cluster_record (
@@ -107,24 +109,41 @@ CREATE TABLE muster.cluster_record (
 CREATE FUNCTION muster.count_write(writer_id bigint, write_nr bigint) RETURNS void
 LANGUAGE plpgsql SET enable_seqscan = off AS $$
 BEGIN
-    IF write_nr = 1 THEN
-        INSERT INTO muster.writer (id, writes) VALUES (writer_id, 1);
-        RETURN;
-    END IF;
-    UPDATE muster.writer SET writes = write_nr, seen_at = now() WHERE id = writer_id AND writes >= write_nr - 1;
+    UPDATE muster.writer SET writes = write_nr, seen_at = now()
+    WHERE id = writer_id AND writes >= write_nr - 1 AND NOT is_retired;
     IF NOT FOUND THEN
+        IF (SELECT is_retired FROM muster.writer WHERE id = writer_id) THEN
+            RAISE 'ignoring a late request from a connection that the node has replaced';
+        END IF;
         RAISE 'acknowledged writes are missing' USING ERRCODE = 'MU001';
+    END IF;
+    -- The server reports a canceled wait for the standby only with a warning.
+    IF current_setting('client_min_messages') = 'error' THEN
+        SET LOCAL client_min_messages = warning;
     END IF;
 END $$;
 
 -- Fails with MU001 unless every writer has at least the given count.
 CREATE FUNCTION muster.check_writes(writer_ids bigint[], write_counts bigint[]) RETURNS void
-LANGUAGE plpgsql SET enable_seqscan = off SET jit = off SET plan_cache_mode = force_generic_plan AS $$
+LANGUAGE plpgsql SET enable_seqscan = off SET jit = off SET plan_cache_mode = force_generic_plan
+SET lock_timeout = '100ms' AS $$
 BEGIN
     IF EXISTS (SELECT FROM unnest(writer_ids, write_counts) known(id, writes)
                WHERE coalesce((SELECT w.writes FROM muster.writer w WHERE w.id = known.id), 0) < known.writes) THEN
         RAISE 'acknowledged writes are missing' USING ERRCODE = 'MU001';
     END IF;
+END $$;
+
+-- Gives a thread a new writer row and retires its previous one, so that a request which is still on its way over an
+-- abandoned connection has no effect. If that row is locked, the request has already arrived.
+CREATE FUNCTION muster.start_writer(writer_id bigint, write_nr bigint, previous_id bigint, previous_writes bigint)
+RETURNS void LANGUAGE plpgsql SET enable_seqscan = off SET lock_timeout = '100ms' AS $$
+BEGIN
+    PERFORM muster.check_writes(ARRAY[previous_id], ARRAY[previous_writes]);
+    UPDATE muster.writer SET is_retired = true
+    WHERE id = (SELECT id FROM muster.writer WHERE id = previous_id FOR NO KEY UPDATE SKIP LOCKED);
+    INSERT INTO muster.writer (id, writes) VALUES (writer_id, write_nr - 1);
+    PERFORM muster.count_write(writer_id, write_nr);
 END $$;
 
 -- Acquires the fences of journals, and returns those that it acquired.
@@ -133,7 +152,7 @@ CREATE FUNCTION muster.fence_entities(
     ids bytea[], types bytea[], id_slices smallint[], owners bigint[])
 RETURNS TABLE (owner bigint, key bigint, epoch bigint, last_nr bigint)
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off
-SET plan_cache_mode = force_generic_plan SET lock_timeout = '500ms' AS $$
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
 #variable_conflict use_column
 BEGIN
     PERFORM muster.check_writes(writer_ids, write_counts), muster.count_write(writer_id, write_nr);
@@ -164,7 +183,7 @@ CREATE FUNCTION muster.append_events(
     lasts int[], entry_nrs bigint[], are_events boolean[], bodies bytea[])
 RETURNS TABLE (item bigint, is_stored boolean, epoch bigint, owner bigint, last_nr bigint, deleted_to bigint)
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off
-SET plan_cache_mode = force_generic_plan AS $$
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
 #variable_conflict use_column
 DECLARE
     accepted bigint[];
@@ -226,7 +245,7 @@ END $$;
 CREATE FUNCTION muster.load_events(ids bytea[], froms bigint[], tos bigint[], max_rows int[], max_bytes bigint)
 RETURNS TABLE (item int, nr bigint, is_outdated boolean, body bytea)
 LANGUAGE plpgsql STABLE SET enable_seqscan = off SET enable_sort = off SET jit = off
-SET plan_cache_mode = force_generic_plan AS $$
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
 DECLARE
     entity_key bigint;
     first_nr bigint;
@@ -253,13 +272,13 @@ BEGIN
 END $$;
 
 -- Marks the entries up to a number as deleted, and removes up to max_rows of each entity's deleted rows. Returns each
--- entity that was not locked as it was before. The highest bigint stands for the entity's last number.
+-- entity that was not locked as it was before.
 CREATE FUNCTION muster.delete_events(
     writer_id bigint, write_nr bigint, entity_keys bigint[], owners bigint[], befores bigint[], tos bigint[],
     max_rows int)
 RETURNS TABLE (item int, removed int, epoch bigint, owner bigint, last_nr bigint, deleted_to bigint)
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_sort = off SET jit = off
-SET plan_cache_mode = force_generic_plan SET lock_timeout = '500ms' AS $$
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
 DECLARE
     bound bigint;
 BEGIN
@@ -270,7 +289,7 @@ BEGIN
         IF NOT FOUND THEN
             CONTINUE WHEN EXISTS (SELECT FROM muster.entity e WHERE e.key = entity_keys[i]);
         END IF;
-        bound := CASE WHEN tos[i] = 9223372036854775807 THEN last_nr ELSE tos[i] END;
+        bound := tos[i];
         IF owner = owners[i] AND last_nr >= befores[i] AND bound > deleted_to THEN
             UPDATE muster.entity e
             SET deleted_to = bound,
@@ -298,7 +317,7 @@ CREATE FUNCTION muster.change_snapshots(
     writer_id bigint, write_nr bigint, ids bytea[], min_nrs bigint[], max_nrs bigint[], min_millis bigint[],
     max_millis bigint[], bodies bytea[]) RETURNS void
 LANGUAGE plpgsql SET enable_seqscan = off SET jit = off SET plan_cache_mode = force_generic_plan
-SET lock_timeout = '500ms' AS $$
+SET lock_timeout = '100ms' AS $$
 BEGIN
     PERFORM muster.count_write(writer_id, write_nr);
     FOR i IN 1 .. cardinality(ids) LOOP
@@ -317,7 +336,7 @@ CREATE FUNCTION muster.load_snapshots(
     ids bytea[], min_nrs bigint[], max_nrs bigint[], min_millis bigint[], max_millis bigint[], max_bytes bigint)
 RETURNS TABLE (item int, nr bigint, stored_millis bigint, body bytea)
 LANGUAGE plpgsql STABLE SET enable_seqscan = off SET enable_sort = off SET jit = off
-SET plan_cache_mode = force_generic_plan AS $$
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
 BEGIN
     FOR i IN 1 .. cardinality(ids) LOOP
         SELECT s.nr, s.stored_millis, s.body INTO nr, stored_millis, body FROM muster.snapshot s
@@ -338,7 +357,7 @@ CREATE FUNCTION muster.fence_states(
     max_body_bytes int)
 RETURNS TABLE (owner bigint, epoch bigint, revision bigint, has_body boolean, body bytea)
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off
-SET plan_cache_mode = force_generic_plan SET lock_timeout = '500ms' AS $$
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
 #variable_conflict use_column
 BEGIN
     PERFORM muster.check_writes(writer_ids, write_counts), muster.count_write(writer_id, write_nr);
@@ -365,7 +384,7 @@ END $$;
 -- Returns each state, with nulls if it has no row, until about max_bytes are used up.
 CREATE FUNCTION muster.load_states(ids bytea[], max_bytes bigint)
 RETURNS TABLE (item int, revision bigint, stored_millis bigint, body bytea)
-LANGUAGE plpgsql STABLE SET enable_seqscan = off AS $$
+LANGUAGE plpgsql STABLE SET enable_seqscan = off SET lock_timeout = '100ms' AS $$
 BEGIN
     FOR i IN 1 .. cardinality(ids) LOOP
         SELECT s.revision, s.stored_millis, s.body INTO revision, stored_millis, body
@@ -384,7 +403,7 @@ CREATE FUNCTION muster.write_states(
     now_millis bigint, bodies bytea[])
 RETURNS TABLE (item bigint, epoch bigint, owner bigint, revision bigint, write_id bigint)
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off
-SET plan_cache_mode = force_generic_plan SET lock_timeout = '500ms' AS $$
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
 #variable_conflict use_column
 DECLARE
     accepted bigint[];
@@ -392,7 +411,8 @@ BEGIN
     PERFORM muster.count_write(writer_id, write_nr);
     IF 0 = ANY (owners) THEN
         INSERT INTO muster.state (id, epoch, owner)
-        SELECT w.id, 0, 0 FROM unnest(ids, owners) w(id, owner) WHERE w.owner = 0 ORDER BY w.id
+        SELECT w.id, 0, 0 FROM unnest(ids, owners) w(id, owner)
+        WHERE w.owner = 0 AND NOT EXISTS (SELECT FROM muster.state s WHERE s.id = w.id OFFSET 0) ORDER BY w.id
         ON CONFLICT (id) DO NOTHING;
     END IF;
     WITH held AS (
@@ -420,7 +440,7 @@ END $$;
 CREATE FUNCTION muster.advance_log(
     writer_ids bigint[], write_counts bigint[], types bytea[], OUT has_backlog boolean, OUT last_positions bigint[])
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
-SET plan_cache_mode = force_generic_plan AS $$
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
 DECLARE
     max_batches CONSTANT int := 5000;
     head bigint;
@@ -457,7 +477,7 @@ CREATE FUNCTION muster.read_log(
     first_slice int, last_slice int, stripes int, stripe int, max_rows int, max_bytes bigint)
 RETURNS TABLE (log_position bigint, mark bigint, key bigint, nr bigint, stored_millis bigint, id bytea, body bytea)
 LANGUAGE plpgsql STABLE SET enable_seqscan = off SET enable_bitmapscan = off SET enable_hashjoin = off
-SET enable_mergejoin = off SET jit = off SET plan_cache_mode = force_generic_plan AS $$
+SET enable_mergejoin = off SET jit = off SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
 DECLARE
     batch muster.log;
     entries_left int := 20000;
@@ -501,7 +521,7 @@ END $$;
 
 -- Returns the last log position that was stored before a time, by binary search.
 CREATE FUNCTION muster.log_position_before(millis bigint) RETURNS bigint
-LANGUAGE plpgsql STABLE SET enable_seqscan = off AS $$
+LANGUAGE plpgsql STABLE SET enable_seqscan = off SET lock_timeout = '100ms' AS $$
 DECLARE
     low bigint := 0;
     high bigint := (SELECT position FROM muster.log_cursor WHERE name = 'head');
@@ -523,7 +543,7 @@ END $$;
 -- visits about max_entries references, continuing where the previous call stopped.
 CREATE FUNCTION muster.sweep_log(max_entries int) RETURNS void
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
-SET plan_cache_mode = force_generic_plan AS $$
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
 DECLARE
     swept_to bigint;
     batch muster.log;
@@ -554,7 +574,7 @@ END $$;
 CREATE FUNCTION muster.replace_cluster_record(
     writer_id bigint, write_nr bigint, cluster_name text, next_revision bigint, next_cluster_id bigint,
     next_voters text, next_removed text) RETURNS SETOF muster.cluster_record
-LANGUAGE plpgsql SET lock_timeout = '500ms' AS $$
+LANGUAGE plpgsql SET lock_timeout = '100ms' AS $$
 BEGIN
     PERFORM muster.count_write(writer_id, write_nr);
     IF next_revision = 1 THEN

@@ -30,7 +30,7 @@ public final class Connector {
      */
     public static Connection open(PostgresqlSettings settings) throws SQLException {
         DataSource dataSource = settings.dataSource();
-        Connection connection = dataSource == null ? connectToUrl(settings) : dataSource.getConnection();
+        Connection connection = dataSource == null ? connectToUrl(settings) : borrow(dataSource);
         try {
             connection.setAutoCommit(true);
             connection.setNetworkTimeout(Runnable::run, (int) settings.timeout().toMillis());
@@ -52,6 +52,15 @@ public final class Connector {
             connection.abort(Runnable::run);
         } catch (SQLException | RuntimeException ignored) {
             // It is broken already.
+        }
+    }
+
+    @SuppressWarnings("CatchingUnchecked") // A DataSource is user code.
+    private static Connection borrow(DataSource dataSource) throws SQLException {
+        try {
+            return Objects.requireNonNull(dataSource.getConnection(), "the DataSource returned null");
+        } catch (RuntimeException | Error failed) {
+            throw new SQLException("getting a connection failed with " + failed, failed);
         }
     }
 

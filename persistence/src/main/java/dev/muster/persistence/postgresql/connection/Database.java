@@ -16,6 +16,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -40,6 +41,7 @@ public final class Database implements AutoCloseable {
     private final RequestQueue reads;
     private final RequestQueue cleanup;
     private final RequestQueue control;
+    private final AtomicLong timeouts = new AtomicLong();
     private final CompletableFuture<StoreFault> writesLost = new CompletableFuture<>();
     private final AtomicReference<PostgresqlSchema.@Nullable StoreRow> storeRow = new AtomicReference<>();
 
@@ -135,6 +137,7 @@ public final class Database implements AutoCloseable {
         }
         abandonRequests(request -> true, this::closedMessage);
         workers.forEach(worker -> worker.abortIfStuck(System.nanoTime(), Duration.ZERO));
+        workers.forEach(worker -> worker.thread().interrupt()); // Ends a wait for a pool's connection.
         timer.shutdown(); // Deferred requests still run, and the closed queues fail them.
     }
 
@@ -161,14 +164,8 @@ public final class Database implements AutoCloseable {
                 .toList();
     }
 
-    @SuppressWarnings("CatchingUnchecked") // A DataSource is user code.
     Session openSession(WriteCounter counter) throws SQLException {
-        Connection connection;
-        try {
-            connection = Connector.open(settings);
-        } catch (RuntimeException failed) {
-            throw new SQLException("getting a connection failed with " + failed, failed);
-        }
+        Connection connection = Connector.open(settings);
         try {
             // Only the first connection may create the tables. If they vanish later, this is the wrong database.
             PostgresqlSchema.StoreRow found = PostgresqlSchema.open(
@@ -187,6 +184,15 @@ public final class Database implements AutoCloseable {
             Connector.discard(connection);
             throw unusable;
         }
+    }
+
+    /** Returns how often the server has failed to respond in time. */
+    long timeouts() {
+        return timeouts.get();
+    }
+
+    void onTimeout() {
+        timeouts.incrementAndGet();
     }
 
     void countUnknownOutcomes(long writeCount) {
@@ -241,11 +247,12 @@ public final class Database implements AutoCloseable {
                                 + " s; check the server's load and its synchronous standby"));
         workers.forEach(
                 worker -> worker.abortIfStuck(nowNanos, settings.timeout().plusSeconds(1)));
+        onFaultChanged();
     }
 
     private void abandonRequests(Predicate<Request<?, ?>> condition, Supplier<String> reason) {
         List<Request<?, ?>> abandoned = new ArrayList<>();
-        queues.forEach(queue -> abandoned.addAll(queue.removeWhile(condition)));
+        queues.forEach(queue -> abandoned.addAll(queue.removeIf(condition)));
         workers.forEach(worker -> worker.currentBatch().stream()
                 .filter(request -> !request.isAbandoned() && condition.test(request))
                 .forEach(abandoned::add));

@@ -81,9 +81,13 @@ public final class RequestQueue {
 
     /** Returns the next batch, an empty list after {@code maxWait}, or null once the queue is closed and empty. */
     @SuppressWarnings("WaitNotInLoop") // The caller treats an early empty result like a timeout.
-    synchronized @Nullable List<Request<?, ?>> take(Duration maxWait) throws InterruptedException {
+    synchronized @Nullable List<Request<?, ?>> take(Duration maxWait) {
         if (size == 0 && closedReason == null) {
-            wait(maxWait.toMillis());
+            try {
+                wait(maxWait.toMillis());
+            } catch (InterruptedException ignored) {
+                // Only closing the queue ends a worker. A DataSource or a callback may have set the flag.
+            }
         }
         if (size == 0) {
             return closedReason == null ? List.of() : null;
@@ -106,13 +110,11 @@ public final class RequestQueue {
         return batch;
     }
 
-    /** Removes the requests at the front of each operation's queue that satisfy a condition. */
-    synchronized List<Request<?, ?>> removeWhile(Predicate<Request<?, ?>> condition) {
+    /** Removes and returns the requests that satisfy a condition. */
+    synchronized List<Request<?, ?>> removeIf(Predicate<Request<?, ?>> condition) {
         List<Request<?, ?>> removed = new ArrayList<>();
         for (Deque<Request<?, ?>> waiting : queued.values()) {
-            while (!waiting.isEmpty() && condition.test(waiting.element())) {
-                removed.add(waiting.remove());
-            }
+            waiting.removeIf(request -> condition.test(request) && removed.add(request));
         }
         queued.values().removeIf(Deque::isEmpty);
         size -= removed.size();

@@ -49,6 +49,15 @@ public final class Session {
 
     /** Calls a function that writes. Its first two parameters, which it passes to {@code count_write}, are bound here. */
     public void write(String sql, List<?> arguments, RowHandler handler) throws SQLException {
+        if (counter.needsNewRow()) {
+            WriteCounter.Count previous = counter.lastAcknowledged();
+            counter.abandonRow();
+            execute(
+                    "SELECT muster.start_writer(?, ?, ?, ?)",
+                    counter.next(),
+                    previous == null ? List.of(0L, 0L) : List.of(previous.writerId(), previous.writes()),
+                    row -> {});
+        }
         execute(sql, counter.next(), arguments, handler);
     }
 

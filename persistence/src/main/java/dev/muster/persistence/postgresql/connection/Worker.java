@@ -30,6 +30,10 @@ final class Worker {
     /** When the running statement was sent, or null if none is running. */
     private volatile @Nullable Long sentNanos;
 
+    /** When the running attempt to connect began, or null if there is none. */
+    private volatile @Nullable Long connectingSinceNanos;
+
+    private long timeoutsBeforeSession;
     private long lastUsedNanos;
     private int consecutiveFailures;
 
@@ -50,7 +54,17 @@ final class Worker {
 
     @Nullable
     StoreFault fault() {
-        return fault;
+        Long since = connectingSinceNanos;
+        StoreFault last = fault;
+        // Nothing limits how long a DataSource blocks.
+        return last == null
+                        && since != null
+                        && System.nanoTime() - since
+                                > database.settings().timeout().toNanos()
+                ? new StoreFault(
+                        StoreFault.Kind.UNAVAILABLE,
+                        "Cannot use " + database.settings().describe() + ": timed out waiting for a connection")
+                : last;
     }
 
     List<? extends Request<?, ?>> currentBatch() {
@@ -81,19 +95,17 @@ final class Worker {
                     releaseConnection();
                 }
             }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
         } finally {
             releaseConnection();
         }
     }
 
     @SuppressWarnings({"unchecked", "CatchingUnchecked"}) // A batch has one operation, and the thread must survive.
-    private <A, R> void serve(Operation<A, R> operation, List<Request<?, ?>> batch) throws InterruptedException {
+    private <A, R> void serve(Operation<A, R> operation, List<Request<?, ?>> batch) {
         currentBatch = batch;
         try {
             execute(operation, (List<Request<A, R>>) (List<?>) batch);
-        } catch (RuntimeException | Error unexpected) {
+        } catch (InterruptedException | RuntimeException | Error unexpected) {
             discardConnection();
             batch.forEach(request -> request.abandon(unexpected));
         } finally {
@@ -120,7 +132,7 @@ final class Worker {
                 return;
             } catch (SQLException error) {
                 sentNanos = null;
-                if (!sent.isEmpty() && SqlErrors.categoryOf(error) != SqlErrors.Category.CONNECTION) {
+                if (!sent.isEmpty() && SqlErrors.wasRolledBack(error)) {
                     onRolledBack(operation, sent, error);
                     return;
                 }
@@ -149,11 +161,12 @@ final class Worker {
             throws InterruptedException {
         batch.forEach(request -> request.endAttempt(false));
         SqlErrors.Category category = SqlErrors.categoryOf(error);
-        if (category == SqlErrors.Category.CONTENTION) {
-            batch.forEach(this::defer);
-        } else if (category == SqlErrors.Category.DATA && batch.size() > 1) {
+        if (category != SqlErrors.Category.SERVER && batch.size() > 1) {
+            // Halving isolates the request that has bad data or waits for a lock.
             execute(operation, batch.subList(0, batch.size() / 2));
             execute(operation, batch.subList(batch.size() / 2, batch.size()));
+        } else if (category == SqlErrors.Category.CONTENTION) {
+            batch.forEach(this::defer);
         } else {
             if (category == SqlErrors.Category.SERVER) {
                 onFailure(error, true);
@@ -176,6 +189,7 @@ final class Worker {
     }
 
     /** Tries a write, so that a fault clears even if it has stopped all traffic to this node. */
+    @SuppressWarnings("CatchingUnchecked") // The connection may be user code, and the thread must survive.
     private void probe() {
         try {
             getOrOpenSession().write("SELECT muster.count_write(?, ?)", List.of(), row -> {});
@@ -183,6 +197,8 @@ final class Worker {
         } catch (SQLException error) {
             discardConnection();
             onFailure(error, true);
+        } catch (RuntimeException | Error unexpected) {
+            discardConnection();
         }
     }
 
@@ -196,6 +212,9 @@ final class Worker {
 
     private void onFailure(SQLException error, boolean isFault) {
         consecutiveFailures++;
+        if (error.getCause() instanceof SocketTimeoutException) {
+            database.onTimeout();
+        }
         if (SqlErrors.stateOf(error).equals(SqlErrors.WRITES_LOST)) {
             database.onWritesLost();
         } else if (isFault) {
@@ -205,9 +224,19 @@ final class Worker {
     }
 
     private Session getOrOpenSession() throws SQLException {
+        // If the server has frozen, each idle connection would otherwise cost its next request a whole timeout.
+        if (session != null && timeoutsBeforeSession != database.timeouts()) {
+            discardConnection();
+        }
         Session open = session;
         if (open == null) {
-            open = database.openSession(counter);
+            connectingSinceNanos = System.nanoTime();
+            try {
+                open = database.openSession(counter);
+            } finally {
+                connectingSinceNanos = null;
+            }
+            timeoutsBeforeSession = database.timeouts();
             session = open;
         }
         return open;
@@ -217,7 +246,7 @@ final class Worker {
         Session broken = session;
         session = null;
         sentNanos = null;
-        counter.onConnectionLost();
+        counter.abandonRow();
         if (broken != null) {
             Connector.discard(broken.connection());
         }

@@ -25,9 +25,14 @@ final class WriteCounter {
     private volatile @Nullable Count acknowledged;
     private boolean needsNewRow;
 
+    /** Returns whether the next transaction must call {@code start_writer}. Only the owning thread calls this. */
+    boolean needsNewRow() {
+        return needsNewRow || lastAcknowledged() == null;
+    }
+
     /** Returns the count for the next transaction. Only the owning thread calls this. */
     Count next() {
-        Count last = lastAcknowledged();
+        Count last = acknowledged;
         return last == null || needsNewRow
                 ? new Count(RandomIds.next(), 1, System.nanoTime())
                 : new Count(last.writerId(), last.writes() + 1, System.nanoTime());
@@ -39,7 +44,7 @@ final class WriteCounter {
     }
 
     /** Moves on to another row, because an abandoned transaction may hold the lock on the current one. */
-    void onConnectionLost() {
+    void abandonRow() {
         needsNewRow = true;
     }
 
