@@ -4,6 +4,7 @@ import com.datastax.oss.driver.api.core.CqlSession;
 import com.typesafe.config.ConfigException;
 import dev.muster.persistence.command.CommandArguments;
 import dev.muster.persistence.command.StoreCommandResult;
+import dev.muster.persistence.command.StoreOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -92,6 +93,7 @@ public final class SchemaCommand {
 
     /** Runs the command with options that are already parsed, and returns the text to print. */
     public static String run(Options options) {
+        StoreOption.Kind.CASSANDRA.requireDriver();
         CassandraSettings settings = CassandraSettings.from(options.servers.config());
         KeyspaceReplication requested =
                 parseReplicationFactors(options.copies, settings.driver().getString(DriverSettings.DATACENTER));

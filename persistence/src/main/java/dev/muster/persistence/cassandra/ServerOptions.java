@@ -19,7 +19,8 @@ public final class ServerOptions {
               --servers HOST:PORT,...  the Cassandra contact points; default 127.0.0.1:9042
               --datacenter NAME        the local data center; default datacenter1
               --keyspace NAME          default muster
-              --config FILE            an application.conf with the same settings, and with TLS and authentication""";
+              --config FILE            an application.conf with the same settings, and with TLS and authentication\
+            """;
 
     private static final Logger LOG = OneLineLogger.of(ServerOptions.class);
     private static final String DATACENTER = DriverSettings.ROOT + "." + DriverSettings.DATACENTER;

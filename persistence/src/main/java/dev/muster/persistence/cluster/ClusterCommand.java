@@ -97,7 +97,9 @@ public final class ClusterCommand {
         Options options = new Options(environment);
         ParseResult parsed = CommandArguments.parse(options, arguments, word -> !word.startsWith("--"), USAGE);
         ParsedCommand command = parseCommand(parsed.unmatched(), options.isConfirmed);
-        return switch (options.store.select(parsed, environment).orElse(StoreOption.Kind.SQLITE)) {
+        StoreOption.Kind store = options.store.select(parsed, environment).orElse(StoreOption.Kind.SQLITE);
+        store.requireDriver();
+        return switch (store) {
             case SQLITE -> runOnSqlite(command, options.data);
             case CASSANDRA -> runOnCassandra(command, options.servers.config());
             case POSTGRESQL -> runOnPostgresql(command, options, environment);

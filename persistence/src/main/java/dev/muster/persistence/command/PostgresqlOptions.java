@@ -57,6 +57,7 @@ public final class PostgresqlOptions {
 
     /** Like {@link #settings(Map)}, but also reads a configuration file, unless its name is empty. */
     public PostgresqlSettings settings(Map<String, String> environment, String configFile) {
+        StoreOption.Kind.POSTGRESQL.requireDriver();
         // The driver logs a malformed URL in full, with any password.
         DRIVER_LOG.setLevel(Level.OFF);
         Config config = config(environment, configFile)

@@ -2,7 +2,6 @@ package dev.muster.persistence.command;
 
 import com.typesafe.config.ConfigException;
 import java.io.PrintStream;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 
 /**
@@ -14,7 +13,7 @@ import java.util.concurrent.Callable;
 public record StoreCommandResult(int exitCode, String text) {
     /**
      * Runs a command, prints its result and exits the JVM. An {@link IllegalStateException} exits with 1. Invalid
-     * arguments or settings and a missing driver exit with 2.
+     * arguments or settings exit with 2.
      */
     public static void runAndExit(Callable<StoreCommandResult> command) throws Exception {
         // The application's logging may write to standard output, which must hold only the result, such as a script.
@@ -29,27 +28,7 @@ public record StoreCommandResult(int exitCode, String text) {
             System.exit(result.exitCode());
         } catch (IllegalArgumentException | ConfigException | IllegalStateException failed) {
             exit(failed instanceof IllegalStateException ? 1 : 2, String.valueOf(failed.getMessage()));
-        } catch (NoClassDefFoundError missing) {
-            exit(2, describeMissingDriver(missing));
         }
-    }
-
-    private static String describeMissingDriver(NoClassDefFoundError missing) {
-        String className = String.valueOf(missing.getMessage());
-        String store;
-        if (className.startsWith("org/postgresql/")) {
-            store = "PostgreSQL";
-        } else if (className.startsWith("org/sqlite/")) {
-            store = "SQLite";
-        } else if (className.startsWith("com/datastax/")) {
-            store = "Cassandra";
-        } else {
-            throw missing;
-        }
-        return "this command uses the " + store
-                + " store, whose driver is not on the class path; add dev.muster:muster-"
-                + store.toLowerCase(Locale.ROOT)
-                + ", or select another store with --store if the command has that option";
     }
 
     private static void exit(int exitCode, String message) {

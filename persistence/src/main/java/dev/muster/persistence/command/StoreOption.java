@@ -13,15 +13,36 @@ import picocli.CommandLine.ParseResult;
 public final class StoreOption {
     /** The stores, each with the options that apply only to it. */
     public enum Kind {
-        SQLITE("--data"),
-        CASSANDRA("--servers", "--datacenter", "--keyspace", "--copies"),
-        POSTGRESQL("--database", "--schema", "--grant", "--no-transaction");
+        SQLITE("org.sqlite.JDBC", "--data"),
+        CASSANDRA("com.datastax.oss.driver.api.core.CqlSession", "--servers", "--datacenter", "--keyspace", "--copies"),
+        POSTGRESQL("org.postgresql.Driver", "--database", "--schema", "--grant", "--no-transaction");
+
+        private final String driverClass;
 
         @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
         private final List<String> options;
 
-        Kind(String... options) {
+        Kind(String driverClass, String... options) {
+            this.driverClass = driverClass;
             this.options = List.of(options);
+        }
+
+        /**
+         * Checks that the application's class path has this store's driver.
+         *
+         * @throws IllegalArgumentException if it does not; the message names the artifact to add
+         */
+        public void requireDriver() {
+            try {
+                Class.forName(driverClass, false, Kind.class.getClassLoader());
+            } catch (ClassNotFoundException missing) {
+                String store = name().toLowerCase(Locale.ROOT);
+                throw new IllegalArgumentException(
+                        "this command uses the store " + store
+                                + ", whose driver is not on the class path; add dev.muster:muster-" + store
+                                + ", or see the command's options for selecting another store",
+                        missing);
+            }
         }
 
         private static Optional<Kind> named(String name) {

@@ -2,6 +2,7 @@ package dev.muster.persistence.sqlite.rescue;
 
 import dev.muster.persistence.command.CommandArguments;
 import dev.muster.persistence.command.StoreCommandResult;
+import dev.muster.persistence.command.StoreOption;
 import dev.muster.persistence.sqlite.DataOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ public final class JournalCommand {
               backup FILE         copies the journal into a new file, also while nodes use it
               check [FILE]        checks the integrity of the journal, or of another file, and counts its contents
               rescue DAMAGED NEW  copies what can still be read of a damaged file into a new one
+              copy --to JDBC-URL  moves a stopped store to PostgreSQL; run "copy" alone for its options
               --data FOLDER       where the journal is, as muster.data of the nodes; default $MUSTER_DATA, or muster-data""";
 
     private JournalCommand() {}
@@ -41,6 +43,7 @@ public final class JournalCommand {
      *     case
      */
     public static StoreCommandResult run(List<String> arguments, Map<String, String> environment) {
+        StoreOption.Kind.SQLITE.requireDriver();
         DataOption data = new DataOption(environment);
         List<String> positionals;
         try {
