@@ -3,7 +3,10 @@ package dev.muster.persistence.ctl;
 import dev.muster.persistence.cluster.ClusterCommand;
 import dev.muster.persistence.command.CommandArguments;
 import dev.muster.persistence.command.StoreCommandResult;
+import dev.muster.persistence.command.StoreOption;
+import dev.muster.persistence.copy.CopyCommand;
 import dev.muster.persistence.sqlite.rescue.JournalCommand;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -42,10 +45,22 @@ public final class StoreCtl {
         List<String> rest = arguments.subList(1, arguments.size());
         return switch (arguments.get(0)) {
             case "schema" -> new StoreCommandResult(0, StoreSchemaCommand.run(rest, environment));
-            case "journal" -> JournalCommand.run(rest, environment);
+            case "journal" -> runJournalCommand(rest, environment);
             case "cluster" -> new StoreCommandResult(0, ClusterCommand.run(rest, environment));
             case "help", "--help", "-h" -> new StoreCommandResult(0, USAGE);
             default -> throw CommandArguments.invalidArguments(arguments.get(0), USAGE);
         };
+    }
+
+    private static StoreCommandResult runJournalCommand(List<String> arguments, Map<String, String> environment) {
+        StoreOption.Kind.SQLITE.requireDriver();
+        List<String> rest = new ArrayList<>(arguments);
+        // As with the other journal commands, --data FOLDER may come first.
+        int commandIndex = rest.indexOf("--data") == 0 ? 2 : 0;
+        if (rest.indexOf("copy") != commandIndex) {
+            return JournalCommand.run(arguments, environment);
+        }
+        rest.remove(commandIndex);
+        return CopyCommand.run(rest, environment);
     }
 }

@@ -81,6 +81,13 @@ class StoreCtlTest {
     }
 
     @Test
+    void journal_copy_reaches_the_copy_command() {
+        assertThatThrownBy(() -> run("journal", "copy")).hasMessageContaining("usage: muster ctl journal copy");
+        assertThatThrownBy(() -> run("journal", "--data", "shop", "copy"))
+                .hasMessageContaining("usage: muster ctl journal copy");
+    }
+
+    @Test
     void refuses_to_grant_to_every_role() {
         assertThatThrownBy(() -> run("schema", "--print", "--grant", "public"))
                 .hasMessageStartingWith("cannot use '--grant public'");

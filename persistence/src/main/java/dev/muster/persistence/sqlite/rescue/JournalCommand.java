@@ -2,7 +2,6 @@ package dev.muster.persistence.sqlite.rescue;
 
 import dev.muster.persistence.command.CommandArguments;
 import dev.muster.persistence.command.StoreCommandResult;
-import dev.muster.persistence.command.StoreOption;
 import dev.muster.persistence.sqlite.DataOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,7 +42,6 @@ public final class JournalCommand {
      *     case
      */
     public static StoreCommandResult run(List<String> arguments, Map<String, String> environment) {
-        StoreOption.Kind.SQLITE.requireDriver();
         DataOption data = new DataOption(environment);
         List<String> positionals;
         try {
