@@ -39,9 +39,9 @@ record ReportSection(String caseName, List<BenchRun> runs, List<Figure> figures)
         return List.copyOf(subjects);
     }
 
-    /** Renders the table, the link to the chart, and the command and notes of each run. */
-    String toMarkdown(String chartPath) {
-        StringBuilder text = new StringBuilder("### " + caseName + "\n\n");
+    /** Renders the machine, the table, the link to the chart, and the command and notes of each run. */
+    String toMarkdown(String machine, String chartPath) {
+        StringBuilder text = new StringBuilder("### " + caseName + "\n\nMachine: " + machine + ".\n\n");
         List<String> subjects = subjects();
         text.append("| | | ").append(String.join(" | ", subjects)).append(" |\n");
         text.append("|---|---|").append("---|".repeat(subjects.size())).append('\n');

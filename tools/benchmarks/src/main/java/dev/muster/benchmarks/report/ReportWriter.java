@@ -24,8 +24,8 @@ public final class ReportWriter {
     private ReportWriter() {}
 
     /**
-     * Regenerates the results on the page. A case without a saved run keeps its section if that was measured on the
-     * same machine.
+     * Regenerates the results on the page. A case without a saved run keeps its section, which names the machine
+     * that it was measured on.
      *
      * @param resultsDirectory the directory with the saved runs
      * @param page the Markdown file, which must contain the marker line
@@ -45,30 +45,24 @@ public final class ReportWriter {
         Files.createDirectories(charts);
         StringBuilder figures = new StringBuilder(text.substring(0, end))
                 .append(GENERATED_MARKER)
-                .append("\n\n")
-                .append(machine)
-                .append(". Each cell shows the median, the lowest and highest round in brackets, and "
-                        + "the ratio of the first subject to this one in parentheses.\n");
-        SortedMap<String, String> cases = existingSections(text.substring(end), machine);
+                .append("\n\nEach cell shows the median, the lowest and highest round in brackets, and the ratio of "
+                        + "the first subject to this one in\nparentheses.\n");
+        SortedMap<String, String> cases = existingSections(text.substring(end));
         for (ReportSection section : buildSections(runs)) {
             String chart = section.caseName() + ".svg";
             Files.writeString(charts.resolve(chart), SvgBarChart.render(section.figures(), section.subjects()));
-            cases.put(section.caseName(), section.toMarkdown("benchmarks/" + chart));
+            cases.put(section.caseName(), section.toMarkdown(machine, "benchmarks/" + chart));
         }
         cases.values().forEach(section -> figures.append('\n').append(section));
         Files.writeString(page, figures);
     }
 
-    /**
-     * Returns the sections already on the page, keyed by case name, or none if they were measured on another machine.
-     */
-    private static SortedMap<String, String> existingSections(String figures, String machine) {
+    /** Returns the sections already on the page, keyed by case name. */
+    private static SortedMap<String, String> existingSections(String figures) {
         SortedMap<String, String> cases = new TreeMap<>();
-        if (figures.contains("\n" + machine + ".")) {
-            Stream.of(figures.split("\n(?=### )", -1))
-                    .skip(1)
-                    .forEach(section -> cases.put(section.substring(4, section.indexOf('\n')), section));
-        }
+        Stream.of(figures.split("\n(?=### )", -1))
+                .skip(1)
+                .forEach(section -> cases.put(section.substring(4, section.indexOf('\n')), section));
         return cases;
     }
 

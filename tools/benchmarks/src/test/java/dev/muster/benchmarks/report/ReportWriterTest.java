@@ -46,9 +46,12 @@ class ReportWriterTest {
 
                 %s
 
-                2 processors. Each cell shows the median, the lowest and highest round in brackets, and the ratio of the first subject to this one in parentheses.
+                Each cell shows the median, the lowest and highest round in brackets, and the ratio of the first subject to this one in
+                parentheses.
 
                 ### balance
+
+                Machine: 2 processors.
 
                 | | | muster | pekko |
                 |---|---|---|---|
@@ -60,6 +63,8 @@ class ReportWriterTest {
                 - quiet
 
                 ### local
+
+                Machine: 2 processors.
 
                 | | | muster | pekko |
                 |---|---|---|---|
@@ -83,7 +88,7 @@ class ReportWriterTest {
     }
 
     @Test
-    void keeps_a_case_without_a_new_run_if_the_machine_is_the_same() throws IOException {
+    void keeps_a_case_without_a_new_run() throws IOException {
         run("balance", 1, figure("ring", 1, 1));
         run("local", 2, figure("tell", 600, 200));
         ReportWriter.write(results, page);
@@ -92,10 +97,22 @@ class ReportWriterTest {
 
         ReportWriter.write(results, page);
         assertThat(Files.readString(page)).isEqualTo(before);
+    }
 
-        Files.writeString(page, before.replace("2 processors", "12 processors"));
+    @Test
+    void keeps_a_case_from_another_machine_under_the_name_of_that_machine() throws IOException {
+        run("balance", 1, figure("ring", 1, 1));
         ReportWriter.write(results, page);
-        assertThat(Files.readString(page)).contains("### local").doesNotContain("### balance");
+        String before = Files.readString(page);
+        Files.delete(results.resolve("1.json"));
+        new BenchRun("local", "2026-12-19T16:00:00Z", "64 processors", List.of(), List.of(figure("tell", 1, 1)))
+                .write(results.resolve("local.json"));
+
+        ReportWriter.write(results, page);
+
+        assertThat(Files.readString(page))
+                .startsWith(before)
+                .contains("### balance\n\nMachine: 2 processors.", "### local\n\nMachine: 64 processors.");
     }
 
     @Test
