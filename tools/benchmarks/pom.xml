@@ -58,6 +58,12 @@
       <artifactId>hazelcast</artifactId>
       <version>5.7.0</version>
     </dependency>
+    <!-- The baseline for ./muster bench postgresql. -->
+    <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+      <version>7.1.0</version>
+    </dependency>
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-cassandra-server</artifactId>
@@ -77,6 +83,10 @@
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-micrometer</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.muster</groupId>
+      <artifactId>muster-postgresql-server</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.muster</groupId>

@@ -20,6 +20,7 @@ import dev.muster.benchmarks.memory.MemoryBenchmark;
 import dev.muster.benchmarks.micro.JmhRunner;
 import dev.muster.benchmarks.observation.ObservationBenchmark;
 import dev.muster.benchmarks.pages.WebEndpointBenchmark;
+import dev.muster.benchmarks.postgresql.PostgresqlStoreBenchmark;
 import dev.muster.benchmarks.process.HostMachine;
 import dev.muster.benchmarks.process.HostNoiseMonitor;
 import dev.muster.benchmarks.remote.RemoteMessagingBenchmark;
@@ -27,6 +28,7 @@ import dev.muster.benchmarks.report.ReportWriter;
 import dev.muster.benchmarks.restart.RestartBenchmark;
 import dev.muster.benchmarks.startup.StartupBenchmark;
 import dev.muster.benchmarks.store.SqliteStoreBenchmark;
+import dev.muster.postgresql.PostgresqlServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -34,6 +36,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The entry point of {@code ./muster bench}. Runs one benchmark case by name ({@code ./muster bench local [--quick]}),
@@ -43,6 +47,10 @@ import java.util.Locale;
  * reliable.
  */
 public final class Bench {
+    private static final Case POSTGRESQL = new Case(
+            "postgresql",
+            "event writes on PostgreSQL compared with one unfenced INSERT per commit",
+            PostgresqlStoreBenchmark::run);
     private static final List<Case> CASES = List.of(
             new Case("local", "messages to entities within one JVM", LocalMessagingBenchmark::run),
             new Case("remote", "messages to entities in another JVM", RemoteMessagingBenchmark::run),
@@ -62,7 +70,11 @@ public final class Bench {
             new Case("crdt", "replicated data, compared with Pekko Distributed Data", CrdtBenchmark::run),
             new Case(
                     "hot", "one contended value: a replicated counter compared with an entity", HotValueBenchmark::run),
-            new Case("store", "event write throughput and recovery time on SQLite", SqliteStoreBenchmark::run),
+            new Case(
+                    "store",
+                    "event writes and recovery on SQLite, followed by the postgresql case",
+                    SqliteStoreBenchmark::run),
+            POSTGRESQL,
             new Case("delivery", "cost of exactly-once transfers between entities", DeliveryBenchmark::run),
             new Case("kit", "seeds that ApplicationKit explores per second", KitBenchmark::run),
             new Case("observation", "overhead of metrics and tracing per ask", ObservationBenchmark::run),
@@ -105,7 +117,8 @@ public final class Bench {
                 System.err.print(usage());
                 System.exit(args.isEmpty() ? 0 : 2);
             } else {
-                System.exit(runCases(chosen, args.subList(1, args.size())) ? 0 : 1);
+                BenchOptions options = BenchOptions.parse(args.subList(1, args.size()));
+                System.exit(runCases(withPostgresqlIfApplicable(name, chosen, options), options) ? 0 : 1);
             }
         } catch (IllegalArgumentException invalid) {
             System.err.println("muster bench: " + invalid.getMessage());
@@ -113,9 +126,28 @@ public final class Bench {
         }
     }
 
+    /**
+     * Adds the {@code postgresql} case to {@code store}, unless an option selects a part of the SQLite measurement.
+     * Leaves it out of {@code store} and {@code all} on a machine without PostgreSQL.
+     */
+    private static List<Case> withPostgresqlIfApplicable(String name, List<Case> chosen, BenchOptions options) {
+        List<Case> cases = new ArrayList<>(chosen);
+        if (name.equals("store")
+                && Stream.of("subjects", "modes", "nodes", "events").noneMatch(options::has)) {
+            cases.add(POSTGRESQL);
+        }
+        if (cases.size() > 1) {
+            Optional<String> unavailable = PostgresqlServer.unavailableReason();
+            if (unavailable.isPresent()) {
+                System.err.println("muster bench: skipping the postgresql case: " + unavailable.get());
+                cases.remove(POSTGRESQL);
+            }
+        }
+        return cases;
+    }
+
     /** Runs the cases in sequence, continuing after a failure, and returns whether all succeeded. */
-    private static boolean runCases(List<Case> cases, List<String> args) throws IOException, InterruptedException {
-        BenchOptions options = BenchOptions.parse(args);
+    private static boolean runCases(List<Case> cases, BenchOptions options) throws IOException, InterruptedException {
         List<String> failed = new ArrayList<>();
         for (Case chosen : cases) {
             if (cases.size() > 1) {

@@ -103,6 +103,11 @@ public final class BenchOptions {
         });
     }
 
+    /** Returns whether {@code --name} was given. */
+    public boolean has(String name) {
+        return values.containsKey(name);
+    }
+
     /** Returns the directory given with {@code --results}, if any. */
     public Optional<Path> resultsDirectory() {
         return Optional.ofNullable(values.get("results")).map(Path::of);

@@ -140,8 +140,7 @@ public final class SqliteStoreBenchmark {
             try {
                 List<String> flags = new ArrayList<>(BenchCluster.JVM_FLAGS);
                 flags.add("-Dmuster.persistence.sqlite.synchronous=" + subject.toUpperCase(Locale.ROOT));
-                NamedValues params =
-                        NamedValues.empty().with("data", group.directory).with("use", workload);
+                NamedValues params = BenchStore.sqlite(group.directory).with("use", workload);
                 for (int index = 0; index < nodes; index++) {
                     group.children.add(
                             BenchProcess.startAndAwaitReady(subject + " " + index, StoreNode.class, flags, params));

@@ -5,7 +5,6 @@ import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
-import java.nio.file.Path;
 import java.time.Duration;
 
 /** The child JVM of the {@code store} case: a single-node cluster that may share its journal with other JVMs. */
@@ -25,8 +24,7 @@ public final class StoreNode {
         if (params.getString("use").equals("recover")) {
             settings = settings.withSnapshotEvery(1_000_000).withPassivateAfter(Duration.ofMillis(500));
         }
-        Node node = Node.named("bench")
-                .data(Path.of(params.getString("data")))
+        Node node = BenchStore.configure(Node.named("bench"), params)
                 .entity(AccountEntity.class, AccountEntity::new, settings)
                 .start();
         return new ChildCommandServer()

@@ -1,4 +1,4 @@
-/** Measures the write throughput and recovery time of the SQLite journal. */
+/** Provides the stores of benchmark nodes, and measures the write throughput and recovery time on SQLite. */
 @NullMarked
 package dev.muster.benchmarks.store;
 
