@@ -36,6 +36,12 @@ public record PostgresqlSettings(
             throw new IllegalArgumentException(ROOT + ".url must be a JDBC URL such as jdbc:postgresql://db:5432/shop, "
                     + describeInvalidUrl(url));
         }
+        // The driver would log such a URL as a warning, with any password.
+        if (dataSource == null && url.matches("jdbc:postgresql://([^/?]+|[^?]*/[^?]*/[^?]*)(\\?.*)?")) {
+            throw new IllegalArgumentException(
+                    ROOT
+                            + ".url must have exactly one '/' between the hosts and the database, as in jdbc:postgresql://db:5432/shop");
+        }
         if (!schema.matches("(?!pg_)[a-z_][a-z0-9_]{0,62}")) {
             throw new IllegalArgumentException(ROOT
                     + ".schema must be 1 to 63 lowercase letters, digits and underscores, not starting with a digit or pg_, was \""
