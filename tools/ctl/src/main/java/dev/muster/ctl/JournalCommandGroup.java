@@ -22,7 +22,11 @@ final class JournalCommandGroup {
                     ? "[" + location + "] uses " + formatSize(journal.path("bytes"))
                             + " including its write-ahead log; " + formatSize(journal.path("freeBytes"))
                             + " of disk space is free"
-                    : "the journal is stored in Cassandra; run nodetool tablestats " + location + " to see its size";
+                    : journal.path("store").asText().equals("postgresql")
+                            ? "the journal is stored in the " + location
+                                    + "; list that schema's tables with \\dt+ in psql to see their size"
+                            : "the journal is stored in Cassandra; run nodetool tablestats " + location
+                                    + " to see its size";
             ctl.printResult(journal, () -> ctl.terminal().printLine(message));
             journal.path("faults").forEach(fault -> ctl.terminal().warn(fault.asText()));
             return journal.path("faults").isEmpty() ? CtlExitCode.OK : CtlExitCode.FAILURE;
