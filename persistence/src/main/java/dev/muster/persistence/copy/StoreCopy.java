@@ -68,16 +68,17 @@ final class StoreCopy {
             throw new IllegalStateException("There is an earlier copy of this journal in " + settings
                     + ", and either may have changed since. " + remedy());
         }
-        // A node's marker in a target that is already closed belongs to a node that was turned away.
-        boolean countsMarkers = !store.isImporting();
-        if (isInUse(countsMarkers)) {
+        // Checking first avoids locking a store that is in use. One that is already closed to nodes is not, and any
+        // marker in it belongs to a node that was turned away.
+        boolean wasOpenToNodes = !store.isImporting();
+        if (wasOpenToNodes && isInUse(/* countsMarkers= */ true)) {
             throw inUse();
         }
         source.requireIntact();
         execute("UPDATE muster.store SET is_importing = true WHERE imported_from IS NULL");
 
         lockTables();
-        if (isInUse(countsMarkers)) {
+        if (isInUse(/* countsMarkers= */ wasOpenToNodes)) {
             execute("UPDATE muster.store SET is_importing = false");
             target.commit();
             throw inUse();
