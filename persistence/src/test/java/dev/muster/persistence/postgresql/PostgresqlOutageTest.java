@@ -1,0 +1,257 @@
+package dev.muster.persistence.postgresql;
+
+import static dev.muster.persistence.postgresql.StoreClient.eventually;
+import static dev.muster.persistence.postgresql.StoreClient.failureOf;
+import static dev.muster.persistence.postgresql.StoreClient.get;
+import static dev.muster.persistence.postgresql.StoreClient.sql;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
+import dev.muster.persistence.postgresql.connection.StartupCheck;
+import dev.muster.persistence.store.EntityJournal;
+import dev.muster.persistence.store.States;
+import dev.muster.postgresql.PgBouncer;
+import dev.muster.postgresql.PostgresqlServer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Kills, freezes, replaces and restores the server under a running store. */
+@Tag("slow")
+class PostgresqlOutageTest {
+    private static final String WAITING_FOR_STANDBY = " FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
+
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+    private PostgresqlServer primary;
+
+    @BeforeEach
+    void start() {
+        PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
+        primary = closeLater(PostgresqlServer.start());
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        for (AutoCloseable resource : resources) {
+            resource.close();
+        }
+    }
+
+    @Test
+    void a_killed_server_that_restarts_within_the_timeout_fails_no_write() {
+        StoreClient node = closeLater(new StoreClient(primary.url(), "timeout = 50s"));
+        WriteLoad load = closeLater(new WriteLoad(node));
+
+        for (int i = 0; i < 2; i++) {
+            load.awaitWrites(200);
+            primary.kill();
+            eventually().until(() -> node.fault().isPresent());
+            primary.restart();
+        }
+        load.awaitWrites(200);
+
+        load.verify();
+        assertThat(load.failedWrites()).isZero();
+        eventually().until(() -> node.fault().isEmpty());
+    }
+
+    @Test
+    void writes_continue_on_a_promoted_synchronous_standby() {
+        PostgresqlServer standby = closeLater(primary.startStandby(true));
+        StoreClient node = closeLater(new StoreClient(PostgresqlServer.multiHostUrl("postgres", primary, standby)));
+        WriteLoad load = closeLater(new WriteLoad(node));
+        load.awaitWrites(200);
+
+        primary.kill();
+        standby.promote();
+        load.awaitWrites(200);
+
+        load.verify();
+        eventually().until(() -> node.fault().isEmpty());
+    }
+
+    @Test
+    void a_frozen_primary_costs_one_timeout_for_all_connections() {
+        PostgresqlServer standby = closeLater(primary.startStandby(true));
+        StoreClient node = closeLater(
+                new StoreClient(PostgresqlServer.multiHostUrl("postgres", primary, standby), "timeout = 6s"));
+        WriteLoad load = closeLater(new WriteLoad(node));
+        load.awaitWrites(200);
+        EntityJournal idle = node.own("Idle|1");
+        get(idle.deleteTo(1));
+
+        primary.pause();
+        standby.promote();
+        eventually().until(() -> load.failedWrites() > 0);
+        load.awaitWrites(200);
+
+        get(idle.deleteTo(2));
+        load.verify();
+        eventually().until(() -> node.fault().isEmpty());
+    }
+
+    @Test
+    void an_absent_standby_stops_acknowledgments_without_piling_up_backends() {
+        PostgresqlServer standby = closeLater(primary.startStandby(true));
+        StoreClient node = closeLater(new StoreClient(primary.url(), "timeout = 2s"));
+        WriteLoad load = closeLater(new WriteLoad(node));
+        load.awaitWrites(50);
+        EntityJournal journal = node.own("A|1");
+
+        standby.stop();
+        for (int i = 0; i < 4; i++) {
+            assertThat(failureOf(node.append(journal, 1, "a"))).hasStackTraceContaining("PostgreSQL");
+        }
+
+        assertThat(sql(primary.url(), "SELECT count(*)" + WAITING_FOR_STANDBY)).isBetween(1L, 5L);
+        eventually().until(() -> node.fault().orElseThrow().sentence().contains("synchronous standby"));
+        standby.restart();
+        load.awaitWrites(50);
+        load.verify();
+        eventually().until(() -> node.fault().isEmpty());
+    }
+
+    @Test
+    void a_canceled_wait_for_the_standby_is_not_acknowledged_even_if_warnings_are_off() {
+        primary.execute("ALTER DATABASE postgres SET client_min_messages = error");
+        PostgresqlServer standby = closeLater(primary.startStandby(true));
+        StoreClient node = closeLater(new StoreClient(primary.url(), "timeout = 50s"));
+        States.Fence fence = node.ownState("A|1");
+        long revision = 0;
+        while (sql(primary.url(), "SELECT count(*) FROM muster.writer") < 3) { // Until both writers have connected.
+            get(node.writeState("A|1", fence, ++revision, "before"));
+        }
+        standby.stop();
+        CompletableFuture<?> write = node.writeState("A|1", fence, revision + 1, "a");
+
+        String cancel = "SELECT count(pg_cancel_backend(pid))" + WAITING_FOR_STANDBY;
+        for (int i = 0; i < 3; i++) {
+            eventually().until(() -> write.isDone() || sql(primary.url(), cancel) > 0);
+        }
+
+        assertThat(write).isNotDone();
+        standby.restart();
+        get(write);
+        assertThat(node.recoverState("A|1")).isEqualTo("a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_promoted_stale_replica_stops_the_store(boolean isBehindPgBouncer) {
+        if (isBehindPgBouncer) {
+            PgBouncer.unavailableReason().ifPresent(Assumptions::abort);
+        }
+        PostgresqlServer replica = closeLater(primary.startStandby(true));
+        PgBouncer bouncer = isBehindPgBouncer ? closeLater(PgBouncer.start(primary)) : null;
+        StoreClient node = closeLater(new StoreClient(
+                isBehindPgBouncer
+                        ? bouncer.url("postgres")
+                        : PostgresqlServer.multiHostUrl("postgres", primary, replica)));
+        EntityJournal journal = node.own("A|1");
+        get(node.append(journal, 1, "kept"));
+        EventOffset kept = get(node.read("A", EventOffset.START, 1)).get(0).offset();
+        replica.stop();
+        primary.execute("ALTER SYSTEM SET synchronous_standby_names = ''");
+        primary.execute("SELECT pg_reload_conf()");
+        get(node.append(journal, 2, "lost"));
+        EventOffset lost = get(node.read("A", kept, 1)).get(0).offset();
+
+        primary.pause();
+        replica.restart();
+        replica.promote();
+        if (isBehindPgBouncer) {
+            bouncer.retarget(replica);
+        }
+        primary.kill();
+
+        assertThat(failureOf(node.store.journalOf("A|1").acquireFence(0))).hasMessageContaining("has lost writes");
+        assertThat(node.fault().map(StoreFault::kind)).contains(StoreFault.Kind.DAMAGED);
+        assertThat(failureOf(node.append(journal, 3, "more"))).hasMessageContaining("has lost writes");
+        assertThat(failureOf(node.store.states().readRevision("B|1"))).hasMessageContaining("has lost writes");
+        assertThat(failureOf(node.read("A", EventOffset.START, 1))).hasMessageContaining("has lost writes");
+
+        StoreClient restarted = closeLater(new StoreClient(replica.url()));
+        assertThat(failureOf(restarted.read("A", lost, 1))).hasMessageContaining("ahead of the store");
+        get(restarted.append(restarted.own("A|1"), 2, "new"));
+        assertThat(get(restarted.read("A", kept, 1)).get(0).event()).isEqualTo("new");
+        assertThat(failureOf(restarted.read("A", lost, 1))).hasMessageContaining("ahead of the store");
+    }
+
+    @Test
+    void offsets_continue_after_a_dump_is_restored_on_another_server() {
+        EventOffset offset;
+        try (StoreClient node = new StoreClient(primary.url())) {
+            EntityJournal journal = node.own("A|1");
+            get(node.append(journal, 1, "a"));
+            offset = get(node.read("A", EventOffset.START, 1)).get(0).offset();
+            get(node.append(journal, 2, "b"));
+        }
+
+        String url = TestPostgresql.server().restore(primary.dump("postgres"), "restored_" + primary.port());
+        StoreClient node = closeLater(new StoreClient(url));
+        get(node.append(node.own("A|1"), 3, "c"));
+        get(node.append(node.own("A|2"), 1, "d"));
+
+        assertThat(get(node.read("A", offset, 3)))
+                .extracting(EntityEvent::event)
+                .containsExactly("b", "c", "d");
+    }
+
+    @Test
+    void tls_accepts_only_the_right_certificate_authority() {
+        String url = primary.url() + "&sslmode=verify-full&sslrootcert=";
+        String trusting = url + primary.enableTls();
+        String mistrusting = url + closeLater(PostgresqlServer.start()).enableTls();
+
+        StoreClient node = closeLater(new StoreClient(trusting));
+        get(node.append(node.own("A|1"), 1, "a"));
+
+        assertThat(
+                        sql(
+                                primary.url(),
+                                "SELECT count(*) FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE ssl AND application_name = 'muster'"))
+                .isPositive();
+        assertThatThrownBy(() -> StartupCheck.run(PostgresqlSettings.from(StoreClient.config(mistrusting), null)))
+                .hasMessageContaining("SSL error")
+                .hasMessageNotContaining(primary.password());
+    }
+
+    @Test
+    void a_server_without_fsync_is_refused() {
+        primary.execute("ALTER SYSTEM SET fsync = off");
+        primary.restart();
+
+        assertThatThrownBy(() -> StartupCheck.run(PostgresqlSettings.from(StoreClient.config(primary.url()), null)))
+                .hasMessageContaining("fsync is off");
+    }
+
+    @Test
+    void two_nodes_share_one_server_connection_of_pgbouncer() {
+        PgBouncer.unavailableReason().ifPresent(Assumptions::abort);
+        String url = closeLater(PgBouncer.start(primary, "default_pool_size=1")).url("postgres");
+        WriteLoad load = closeLater(new WriteLoad(closeLater(new StoreClient(url)), closeLater(new StoreClient(url))));
+
+        load.awaitWrites(300);
+        primary.kill();
+        primary.restart();
+        load.awaitWrites(300);
+
+        load.verify();
+    }
+
+    private <T extends AutoCloseable> T closeLater(T resource) {
+        resources.push(resource);
+        return resource;
+    }
+}
