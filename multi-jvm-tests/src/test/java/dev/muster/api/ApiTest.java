@@ -26,6 +26,7 @@ class ApiTest {
             "dev.muster.persistence",
             "dev.muster.persistence.cassandra.CassandraSettings",
             "dev.muster.persistence.cassandra.CassandraStore",
+            "dev.muster.persistence.postgresql.PostgresqlSetup",
             "dev.muster.persistence.sqlite.ServedFile",
             "dev.muster.persistence.sqlite.SqliteFile",
             "dev.muster.persistence.sqlite.SqliteSettings",

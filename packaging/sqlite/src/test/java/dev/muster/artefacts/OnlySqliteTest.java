@@ -33,4 +33,13 @@ class OnlySqliteTest {
                 .isInstanceOf(StartFailure.class)
                 .hasMessageEndingWith("add the dependency dev.muster:muster-cassandra, or set muster.store to sqlite");
     }
+
+    @Test
+    void a_node_configured_for_postgresql_names_the_missing_artifact() {
+        Node.Builder storing = Node.named("demo").coordination().postgresql("jdbc:postgresql://127.0.0.1:1/shop");
+
+        assertThatThrownBy(storing::start)
+                .isInstanceOf(StartFailure.class)
+                .hasMessageEndingWith("add the dependency dev.muster:muster-postgresql, or set muster.store to sqlite");
+    }
 }

@@ -43,6 +43,32 @@ class SettingsReaderTest {
                         new NodeSettings.Hosting(256, 20, 1, "")));
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            value = {"|${HOME}|", "| a b |", "|\"quoted\"|", "|007|", "|tcp://x|", "|[a,b]|"},
+            quoteCharacter = '|')
+    void a_postgresql_password_from_the_builder_or_the_environment_is_unchanged(String password) {
+        String key = "muster.persistence.postgresql.password";
+
+        Config built = reader.merge(ConfigFactory.parseMap(Map.of(key, password)), NOTHING, Map.of());
+        Config inherited = reader.merge(NAME, NOTHING, Map.of("MUSTER_PERSISTENCE_POSTGRESQL_PASSWORD", password));
+
+        assertThat(built.getString(key)).isEqualTo(password);
+        assertThat(inherited.getString(key)).isEqualTo(password);
+    }
+
+    @Test
+    void postgresql_settings_cause_a_warning_only_with_another_store() {
+        Config unused = reader.merge(NAME, NOTHING, Map.of("MUSTER_PERSISTENCE_POSTGRESQL_URL", "jdbc:postgresql:x"));
+        Config used = ConfigFactory.parseString("muster.store = postgresql").withFallback(unused);
+
+        assertThat(ConfigWarnings.forUnusedPostgresqlSettings(SettingsReader.read(unused, null), unused, false))
+                .containsExactly(
+                        "The PostgreSQL settings [muster.persistence.postgresql.url] have no effect, because muster.store is sqlite; set it to postgresql");
+        assertThat(ConfigWarnings.forUnusedPostgresqlSettings(SettingsReader.read(used, null), used, true))
+                .isEmpty();
+    }
+
     @ParameterizedTest(name = "builder {0}, file {1}, environment {2} => {3}")
     @CsvSource({"1, 2, 3, 1", ", 2, 3, 2", ", , 3, 3", ", , , 0", "1, , 3, 1"})
     void the_builder_wins_over_the_file_over_the_environment_over_the_defaults(
