@@ -1,6 +1,5 @@
 package dev.muster.persistence.cassandra;
 
-import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
@@ -16,9 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.PersistentRepr;
@@ -34,9 +31,6 @@ public final class CassandraStoreReader extends StoreReader {
     private static final String SELECT_STATE = "SELECT revision, timestamp, serializer_id, serializer_manifest, payload"
             + " FROM ${keyspace}.state WHERE persistence_id = ?";
 
-    private static final String FIRST_STATE_IDS = "SELECT persistence_id FROM ${keyspace}.state LIMIT 1000";
-    private static final String NEXT_STATE_IDS =
-            "SELECT persistence_id FROM ${keyspace}.state WHERE token(persistence_id) > token(?) LIMIT 1000";
     private static final String EVENT_LOG_KEY = "muster.persistence.cassandra.journal.event-log";
 
     /**
@@ -72,18 +66,14 @@ public final class CassandraStoreReader extends StoreReader {
     }
 
     @Override
-    public StateIdPage listStateIds(String entityType, Optional<String> after) {
-        CompletableFuture<BoundStatement> query =
-                after.isEmpty() ? session.bind(FIRST_STATE_IDS) : session.bind(NEXT_STATE_IDS, after.get());
-        List<String> ids = new ArrayList<>();
-        String last = null;
-        for (Row row : await(query.thenCompose(session::executeLargeRead)).currentPage()) {
-            last = Objects.requireNonNull(row.getString("persistence_id"));
-            if (last.startsWith(entityType + "|")) {
-                ids.add(last);
-            }
-        }
-        return new StateIdPage(ids, Optional.ofNullable(last));
+    protected ScannedRows scanIds(String entityType, IdSource source, Optional<String> after, int maxRows) {
+        long partitionEvents = await(session.storeIdentity()).eventsPerPartition();
+        return await(new CassandraIdScan(session, partitionEvents, entityType, source).run(after, maxRows));
+    }
+
+    @Override
+    protected String scanOrder() {
+        return "token";
     }
 
     @Override

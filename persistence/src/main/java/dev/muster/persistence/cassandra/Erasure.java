@@ -1,5 +1,7 @@
 package dev.muster.persistence.cassandra;
 
+import dev.muster.persistence.reading.JournalGenerations;
+
 /**
  * Constants for erasing entities from the event and snapshot tables. A <em>generation</em> is the history of an entity
  * id between two erasures.
@@ -11,11 +13,7 @@ final class Erasure {
      */
     static final long TIMESTAMP_MICROS = 253_402_300_799_000_000L;
 
-    /**
-     * When an entity is erased, its sequence number jumps to the next multiple of this value, and later events continue
-     * from there. Must equal {@code EntityGenerations.GENERATION_SPACING} in the sharding module.
-     */
-    static final long GENERATION_SPAN = 1 << 20;
+    static final long GENERATION_SPAN = JournalGenerations.SPAN;
 
     private Erasure() {}
 

@@ -4,6 +4,7 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
+import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.reading.StoreReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -16,7 +17,17 @@ import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 
 /** Implements {@link StoreReader} on the connections that recoveries read with, so it never blocks writers. */
 final class PostgresqlStoreReader extends StoreReader {
-    private static final int IDS_PER_PAGE = 1000;
+    /**
+     * The planner sees neither bound of the range. If outdated statistics made the range look small, it would fetch and
+     * sort all of the type's rows for every page instead of following the index.
+     */
+    private static final String ID_RANGE =
+            " WHERE id > (SELECT ?::bytea) ORDER BY id LIMIT ?) scanned WHERE id < ? ORDER BY id";
+
+    private static final String SCAN_STATES = "SELECT * FROM (SELECT id, body IS NULL FROM muster.state" + ID_RANGE;
+    private static final String SCAN_JOURNALS =
+            "SELECT * FROM (SELECT id, deleted_to >= last_nr, last_nr FROM muster.entity" + ID_RANGE;
+
     private static final int MAX_NUMBERING_ROUNDS = 20;
 
     private final StoreContext context;
@@ -33,19 +44,29 @@ final class PostgresqlStoreReader extends StoreReader {
     }
 
     @Override
-    public StateIdPage listStateIds(String entityType, Optional<String> after) {
+    protected ScannedRows scanIds(String entityType, IdSource source, Optional<String> after, int maxRows) {
+        String prefix = entityType + '|';
+        String query = source == IdSource.STATES ? SCAN_STATES : SCAN_JOURNALS;
         List<Object> arguments = List.of(
-                RowFormat.encodeId(after.orElse(entityType + '|')),
-                RowFormat.encodeId(entityType + (char) ('|' + 1)),
-                IDS_PER_PAGE);
-        List<String> ids = await(context.database()
+                RowFormat.encodeId(prefix + after.orElse("")),
+                maxRows,
+                RowFormat.encodeId(entityType + (char) ('|' + 1)));
+        List<ScannedRow> scanned = await(context.database()
                 .reads()
-                .run(session -> session.list(
-                        "SELECT id FROM muster.state WHERE id > ? AND id < ? ORDER BY id LIMIT ?",
-                        arguments,
-                        row -> new String(row.getBytes(1), StandardCharsets.UTF_8))));
-        return new StateIdPage(
-                ids, ids.size() < IDS_PER_PAGE ? Optional.empty() : Optional.of(ids.get(IDS_PER_PAGE - 1)));
+                .run(session -> session.list(query, arguments, row -> {
+                    String id = new String(row.getBytes(1), StandardCharsets.UTF_8).substring(prefix.length());
+                    boolean isDeleted = row.getBoolean(2);
+                    boolean isListed = source == IdSource.STATES
+                            ? !isDeleted
+                            : JournalGenerations.hasStoredData(row.getLong(3), isDeleted);
+                    return new ScannedRow(id, isListed ? id : null);
+                })));
+        return new ScannedRows(scanned, scanned.size() < maxRows);
+    }
+
+    @Override
+    protected String scanOrder() {
+        return "id";
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -13,6 +14,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the stored data of entities without disturbing their owners. It acquires no fence and stores nothing for the
@@ -24,6 +26,15 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 public abstract class StoreReader implements AutoCloseable {
     /** The time limit for all calls on one reader together. */
     public static final Duration TIME_LIMIT = Duration.ofSeconds(8);
+
+    /** The largest limit that {@link #listIds} accepts. */
+    public static final int MAX_IDS_PER_PAGE = 1000;
+
+    /** A page of ids ends once it has examined this many rows, or after {@link #ID_PAGE_TIME_LIMIT}. */
+    public static final int MAX_ROWS_PER_ID_PAGE = 5000;
+
+    private static final Duration ID_PAGE_TIME_LIMIT = Duration.ofSeconds(1);
+    private static final int MIN_ROWS_PER_SCAN = 200;
 
     private final long deadlineNanos = System.nanoTime() + TIME_LIMIT.toNanos();
 
@@ -38,13 +49,34 @@ public abstract class StoreReader implements AutoCloseable {
      */
     public record EventPage(List<EntityEvent<Object>> events, EventOffset next, boolean hasMore) {}
 
+    /** The table in which an entity type keeps its data. */
+    public enum IdSource {
+        JOURNALS,
+        STATES
+    }
+
     /**
-     * One page of the persistence ids of states.
+     * One page of entity ids.
      *
      * @param ids may be empty even though more follow
-     * @param next the position from which to continue; empty after the last page
+     * @param next the cursor from which to continue; empty after the last page
      */
-    public record StateIdPage(List<String> ids, Optional<String> next) {}
+    public record IdPage(List<String> ids, Optional<String> next) {}
+
+    /**
+     * A row that a scan has examined.
+     *
+     * @param position the position from which a scan continues after this row
+     * @param entityId null unless the row stands for an entity of the requested type that has stored data
+     */
+    public record ScannedRow(String position, @Nullable String entityId) {}
+
+    /**
+     * The result of one scan.
+     *
+     * @param isEnd whether no rows follow
+     */
+    public record ScannedRows(List<ScannedRow> rows, boolean isEnd) {}
 
     /** Creates a reader and starts its time limit. */
     protected StoreReader() {}
@@ -53,12 +85,52 @@ public abstract class StoreReader implements AutoCloseable {
     public abstract Optional<StoredState> readState(String persistenceId);
 
     /**
-     * Lists the persistence ids of the states of an entity type, in no particular order, possibly including erased
-     * ones. On Cassandra this pages through the states of all types.
+     * Lists the entities of a type that have stored anything since they were last erased. The ids come without the type
+     * prefix of their persistence ids.
      *
-     * @param after empty for the first page, then {@link StateIdPage#next}
+     * @param cursor empty for the first page, then {@link IdPage#next}
+     * @throws IllegalArgumentException if the limit is out of range, or the cursor belongs to no such listing
      */
-    public abstract StateIdPage listStateIds(String entityType, Optional<String> after);
+    public final IdPage listIds(String entityType, IdSource source, Optional<String> cursor, int limit) {
+        if (limit < 1 || limit > MAX_IDS_PER_PAGE) {
+            throw new IllegalArgumentException("limit must be between 1 and " + MAX_IDS_PER_PAGE + ", was " + limit);
+        }
+        String listing = "the " + (source == IdSource.STATES ? "states" : "journals") + " of " + entityType + " in "
+                + scanOrder() + " order";
+        Optional<String> position = cursor.map(text -> IdCursor.decode(listing, text));
+        long endNanos = System.nanoTime() + ID_PAGE_TIME_LIMIT.toNanos();
+        List<String> ids = new ArrayList<>();
+        int rowsLeft = MAX_ROWS_PER_ID_PAGE;
+        do {
+            // One row more than the limit usually shows whether there is a next page.
+            int maxRows = Math.min(rowsLeft, Math.max(limit + 1, MIN_ROWS_PER_SCAN));
+            ScannedRows scanned = scanIds(entityType, source, position, maxRows);
+            for (ScannedRow row : scanned.rows()) {
+                String id = row.entityId();
+                if (id != null) {
+                    if (ids.size() == limit) {
+                        return new IdPage(ids, position.map(last -> IdCursor.encode(listing, last)));
+                    }
+                    ids.add(id);
+                }
+                position = Optional.of(row.position());
+            }
+            if (scanned.isEnd()) {
+                return new IdPage(ids, Optional.empty());
+            }
+            rowsLeft -= scanned.rows().size();
+        } while (ids.size() < limit && rowsLeft > 0 && System.nanoTime() - endNanos < 0);
+        return new IdPage(ids, position.map(last -> IdCursor.encode(listing, last)));
+    }
+
+    /**
+     * Examines up to {@code maxRows} rows that follow a position, in {@link #scanOrder}. Returns at least one row,
+     * unless it has reached the end.
+     */
+    protected abstract ScannedRows scanIds(String entityType, IdSource source, Optional<String> after, int maxRows);
+
+    /** Names the order of {@link #scanIds}. A cursor is valid on all stores with the same order. */
+    protected abstract String scanOrder();
 
     /** Returns the newest snapshot, if there is one. */
     public abstract Optional<SelectedSnapshot> readNewestSnapshot(String persistenceId);

@@ -3,6 +3,7 @@ package dev.muster.persistence.sqlite;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
+import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.SerializedValue;
 import java.sql.ResultSet;
@@ -24,9 +25,12 @@ public final class SqliteStoreReader extends StoreReader {
     private static final String SELECT_STATE =
             "SELECT revision, timestamp, serializer_id, serializer_manifest, payload FROM state WHERE persistence_id = ?";
 
-    private static final String SELECT_STATE_IDS = "SELECT persistence_id FROM state"
-            + " WHERE persistence_id > ? AND persistence_id < ? ORDER BY persistence_id LIMIT ?";
-    private static final int IDS_PER_PAGE = 1000;
+    private static final String ID_RANGE =
+            " WHERE persistence_id > ? AND persistence_id < ? ORDER BY persistence_id LIMIT ?";
+    private static final String SCAN_STATES = "SELECT persistence_id, typeof(payload) = 'null' FROM state" + ID_RANGE;
+    private static final String SCAN_JOURNALS = "SELECT persistence_id,"
+            + " (SELECT typeof(payload) = 'null' FROM event WHERE ordinal = last_ordinal), last_sequence_nr FROM entity"
+            + ID_RANGE;
 
     private final Serialization serialization;
     private final OpenJournalFile store;
@@ -52,19 +56,29 @@ public final class SqliteStoreReader extends StoreReader {
     }
 
     @Override
-    public StateIdPage listStateIds(String entityType, Optional<String> after) {
-        String from = after.orElse(entityType + '|');
-        String to = entityType + (char) ('|' + 1);
+    protected ScannedRows scanIds(String entityType, IdSource source, Optional<String> after, int maxRows) {
+        String prefix = entityType + '|';
+        String end = entityType + (char) ('|' + 1);
+        String query = source == IdSource.STATES ? SCAN_STATES : SCAN_JOURNALS;
         return await(store.read(db -> {
-            List<String> ids = new ArrayList<>();
-            try (ResultSet rows = db.query(SELECT_STATE_IDS, from, to, IDS_PER_PAGE)) {
+            List<ScannedRow> scanned = new ArrayList<>();
+            try (ResultSet rows = db.query(query, prefix + after.orElse(""), end, maxRows)) {
                 while (rows.next()) {
-                    ids.add(rows.getString(1));
+                    String id = rows.getString(1).substring(prefix.length());
+                    boolean isDeleted = rows.getBoolean(2);
+                    boolean isListed = source == IdSource.STATES
+                            ? !isDeleted
+                            : JournalGenerations.hasStoredData(rows.getLong(3), isDeleted);
+                    scanned.add(new ScannedRow(id, isListed ? id : null));
                 }
             }
-            return new StateIdPage(
-                    ids, ids.size() < IDS_PER_PAGE ? Optional.empty() : Optional.of(ids.get(IDS_PER_PAGE - 1)));
+            return new ScannedRows(scanned, scanned.size() < maxRows);
         }));
+    }
+
+    @Override
+    protected String scanOrder() {
+        return "id";
     }
 
     @Override

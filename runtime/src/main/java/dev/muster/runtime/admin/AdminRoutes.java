@@ -59,6 +59,7 @@ public final class AdminRoutes {
                 .get("/muster/locks", jsonHandler(request -> cluster.queryLocks()))
                 .get("/muster/workflows/stuck", jsonHandler(cluster::queryStuckWorkflows))
                 .get("/muster/entity", jsonHandler(entities::inspectEntity))
+                .get("/muster/ids", jsonHandler(entities::listIds))
                 .get("/muster/events", jsonHandler(entities::listEvents))
                 .post("/muster/log", jsonHandler(cluster::setLogLevel))
                 .post("/muster/drain", jsonHandler(cluster::drainMember))

@@ -25,8 +25,8 @@ import org.apache.pekko.persistence.PersistentRepr;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the admin routes that show the stored state and events of entities. They read the store directly, so they
- * activate no entity and need no other member. Calls block.
+ * Implements the admin routes that show the stored ids, states and events of entities. They read the store directly,
+ * so they activate no entity and need no other member. Calls block.
  */
 final class EntityEndpoints {
     private static final int DEFAULT_EVENT_COUNT = 10;
@@ -94,6 +94,13 @@ final class EntityEndpoints {
      */
     record EventPage(List<EventRow> events, String next, boolean more) {}
 
+    /**
+     * One page of the ids of an entity type.
+     *
+     * @param next the cursor at which the next page starts; null after the last page
+     */
+    record IdPage(String type, List<String> ids, @Nullable String next) {}
+
     EntityEndpoints(Node node, List<EntityType<?>> types) {
         this.node = node;
         this.types = types;
@@ -104,9 +111,7 @@ final class EntityEndpoints {
         String id = QueryParameters.requireString(request, "id");
         int count = QueryParameters.intOrDefault(request, "events", DEFAULT_EVENT_COUNT, MAX_EVENT_COUNT);
         StoredEntityInspector type = StoredEntityInspectors.of(node.system()).forType(name);
-        if (!type.isPersistent()) {
-            throw new IllegalArgumentException(name + " stores nothing: its entities keep their state in memory only");
-        }
+        type.requirePersistent();
         Optional<? extends Record> found = withStoreReader(store -> type.isEventSourced()
                 ? readEventSourcedState(store, name, id, count)
                 : readDurableState(store, name, id));
@@ -187,6 +192,16 @@ final class EntityEndpoints {
                 }
             });
         }
+    }
+
+    IdPage listIds(WebRequest request) {
+        String name = QueryParameters.requireEntityType(request, types).name();
+        StoreReader.IdSource source =
+                StoreReaders.idSourceOf(StoredEntityInspectors.of(node.system()).forType(name));
+        int limit = QueryParameters.intOrDefault(
+                request, "limit", StoreReader.MAX_IDS_PER_PAGE, 1, StoreReader.MAX_IDS_PER_PAGE);
+        StoreReader.IdPage page = withStoreReader(store -> store.listIds(name, source, request.query("after"), limit));
+        return new IdPage(name, page.ids(), page.next().orElse(null));
     }
 
     EventPage listEvents(WebRequest request) {

@@ -19,9 +19,14 @@ final class QueryParameters {
 
     /** Returns a parameter as an integer from 0 to {@code max}, or the default if it is absent. */
     static int intOrDefault(WebRequest request, String name, int defaultValue, int max) {
+        return intOrDefault(request, name, defaultValue, 0, max);
+    }
+
+    /** Returns a parameter as an integer from {@code min} to {@code max}, or the default if it is absent. */
+    static int intOrDefault(WebRequest request, String name, int defaultValue, int min, int max) {
         String text = request.query(name).orElse(Integer.toString(defaultValue));
-        if (!text.matches("[0-9]{1,9}") || Integer.parseInt(text) > max) {
-            throw new IllegalArgumentException(name + " must be between 0 and " + max + ", was " + text);
+        if (!text.matches("[0-9]{1,9}") || Integer.parseInt(text) < min || Integer.parseInt(text) > max) {
+            throw new IllegalArgumentException(name + " must be between " + min + " and " + max + ", was " + text);
         }
         return Integer.parseInt(text);
     }

@@ -2,6 +2,7 @@ package dev.muster.runtime.store;
 
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.runtime.NodeSettings;
+import dev.muster.sharding.bridge.StoredEntityInspector;
 import dev.muster.sharding.startup.StoreView;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -26,6 +27,16 @@ public final class StoreReaders {
         return new ReaderBackedView(open(system, settings));
     }
 
+    /**
+     * Returns the table in which to look for the ids of an entity type.
+     *
+     * @throws IllegalArgumentException if the type stores nothing
+     */
+    public static StoreReader.IdSource idSourceOf(StoredEntityInspector type) {
+        type.requirePersistent();
+        return type.isEventSourced() ? StoreReader.IdSource.JOURNALS : StoreReader.IdSource.STATES;
+    }
+
     private record ReaderBackedView(StoreReader reader) implements StoreView {
         @Override
         public Optional<Object> readState(String persistenceId) {
@@ -34,8 +45,10 @@ public final class StoreReaders {
 
         @Override
         public StateIdPage readStateIds(String entityType, Optional<String> after) {
-            StoreReader.StateIdPage page = reader.listStateIds(entityType, after);
-            return new StateIdPage(page.ids(), page.next());
+            StoreReader.IdPage page =
+                    reader.listIds(entityType, StoreReader.IdSource.STATES, after, StoreReader.MAX_IDS_PER_PAGE);
+            return new StateIdPage(
+                    page.ids().stream().map(id -> entityType + '|' + id).toList(), page.next());
         }
 
         @Override

@@ -66,9 +66,9 @@ public final class StoredEntityInspector {
         return TypeStorage.persistenceIdOf(protocol.name(), entityId);
     }
 
-    /** Returns whether the entity type is event sourced or durable. */
-    public boolean isPersistent() {
-        return protocol.isPersistent();
+    /** Throws {@link IllegalArgumentException} unless the entity type is event sourced or durable. */
+    public void requirePersistent() {
+        TypeStorage.requirePersistent(protocol);
     }
 
     public boolean isEventSourced() {

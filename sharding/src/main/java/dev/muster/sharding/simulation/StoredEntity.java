@@ -31,6 +31,18 @@ public final class StoredEntity {
         this.data = store.dataOf(TypeStorage.persistenceIdOf(typeContext.typeName(), id));
     }
 
+    /** Returns the sorted ids of the entities of a type that have stored anything since they were last erased. */
+    public static List<String> listIds(SimulatedStore store, EntityTypeContext typeContext) {
+        TypeStorage.requirePersistent(typeContext.protocol());
+        int prefixLength =
+                TypeStorage.persistenceIdOf(typeContext.typeName(), "").length();
+        return store.dataOfType(typeContext.typeName()).entrySet().stream()
+                .filter(entry -> entry.getValue().state().isPresent()
+                        || !entry.getValue().history().isEmpty())
+                .map(entry -> entry.getKey().substring(prefixLength))
+                .toList();
+    }
+
     /** Returns all events since the last erasure, including those that were deleted after a snapshot. */
     public List<Object> events() {
         List<Object> events = new ArrayList<>();

@@ -47,6 +47,14 @@ public record TypeStorage(
         return DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");
     }
 
+    /** Throws {@link IllegalArgumentException} unless the entity type is event sourced or durable. */
+    public static void requirePersistent(TypeProtocol protocol) {
+        if (!protocol.isPersistent()) {
+            throw new IllegalArgumentException(
+                    protocol.name() + " stores nothing: its entities keep their state in memory only");
+        }
+    }
+
     public static String persistenceIdOf(String typeName, String entityId) {
         return typeName + "|" + entityId;
     }

@@ -1,0 +1,138 @@
+package dev.muster.persistence.cassandra;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
+import com.datastax.oss.driver.api.core.cql.BoundStatement;
+import com.datastax.oss.driver.api.core.cql.Row;
+import dev.muster.persistence.cassandra.FencedLog.FencingMode;
+import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
+import dev.muster.persistence.reading.JournalGenerations;
+import dev.muster.persistence.reading.StoreReader.IdSource;
+import dev.muster.persistence.reading.StoreReader.ScannedRow;
+import dev.muster.persistence.reading.StoreReader.ScannedRows;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Scans one batch of a table's partitions for the ids of an entity type. Partitions are ordered by the hash of their
+ * key (the token), so the scan passes over those of all types. Its position is the token, which reveals no id.
+ *
+ * <p>A journal can have many partitions, and is reported at partition 0, which is never removed. The static columns of
+ * that partition usually show that the entity has data. Otherwise the scan looks up the journal's last partition.
+ */
+final class CassandraIdScan {
+    /** A deleted state has three tombstones, and a server warns about a query that reads more than 1,000. */
+    private static final int MAX_ROWS = 300;
+
+    private static final int MAX_CONCURRENT_LOOKUPS = 16;
+    private static final Duration LOOKUP_TIME_LIMIT = Duration.ofSeconds(1);
+
+    private final CassandraSession session;
+    private final PartitionStore partitions;
+    private final long eventsPerPartition;
+    private final String prefix;
+    private final IdSource source;
+    private final long endNanos = System.nanoTime() + LOOKUP_TIME_LIMIT.toNanos();
+
+    CassandraIdScan(CassandraSession session, long eventsPerPartition, String entityType, IdSource source) {
+        this.session = session;
+        this.partitions = new CassandraPartitionStore(session);
+        this.eventsPerPartition = eventsPerPartition;
+        this.prefix = entityType + '|';
+        this.source = source;
+    }
+
+    CompletableFuture<ScannedRows> run(Optional<String> after, int maxRows) {
+        int limit = Math.min(maxRows, MAX_ROWS);
+        return bindQuery(after, limit).thenCompose(session::executeLargeRead).thenCompose(result -> {
+            List<Row> rows = toList(result);
+            boolean isEnd = rows.size() < limit && !result.hasMorePages();
+            return inspectRemaining(rows, new ArrayList<>())
+                    .thenApply(scanned -> new ScannedRows(scanned, isEnd && scanned.size() == rows.size()));
+        });
+    }
+
+    private CompletableFuture<BoundStatement> bindQuery(Optional<String> after, int limit) {
+        String token = source == IdSource.STATES ? "token(persistence_id)" : "token(persistence_id, partition_nr)";
+        String select = source == IdSource.STATES
+                ? "SELECT " + token + ", persistence_id, serializer_id FROM ${keyspace}.state"
+                : "SELECT DISTINCT " + token + ", persistence_id, partition_nr, highest, deleted_to"
+                        + " FROM ${keyspace}.event";
+        if (after.isEmpty()) {
+            return session.bind(select + " LIMIT ?", limit);
+        }
+        // The token stays in its serialized form, because its type depends on the server's partitioner.
+        ByteBuffer position = ByteBuffer.wrap(HexFormat.of().parseHex(after.get()));
+        return session.bind(select + " WHERE " + token + " > ? LIMIT ?")
+                .thenApply(query -> query.setBytesUnsafe(0, position).setInt(1, limit));
+    }
+
+    private static List<Row> toList(AsyncResultSet result) {
+        List<Row> rows = new ArrayList<>();
+        result.currentPage().forEach(rows::add);
+        return rows;
+    }
+
+    /** Inspects the rows in small groups, until all are done or the time limit has passed. */
+    private CompletableFuture<List<ScannedRow>> inspectRemaining(List<Row> rows, List<ScannedRow> scanned) {
+        List<CompletableFuture<ScannedRow>> group =
+                rows.subList(scanned.size(), Math.min(rows.size(), scanned.size() + MAX_CONCURRENT_LOOKUPS)).stream()
+                        .map(this::inspect)
+                        .toList();
+        return CompletableFuture.allOf(group.toArray(CompletableFuture<?>[]::new))
+                .thenCompose(done -> {
+                    group.forEach(row -> scanned.add(row.join()));
+                    return scanned.size() == rows.size() || System.nanoTime() - endNanos >= 0
+                            ? completedFuture(scanned)
+                            : inspectRemaining(rows, scanned);
+                });
+    }
+
+    private CompletableFuture<ScannedRow> inspect(Row row) {
+        ByteBuffer token = Objects.requireNonNull(row.getBytesUnsafe(0)).duplicate();
+        byte[] tokenBytes = new byte[token.remaining()];
+        token.get(tokenBytes);
+        String position = HexFormat.of().formatHex(tokenBytes);
+        String persistenceId = Objects.requireNonNull(row.getString("persistence_id"));
+        return isListed(persistenceId, row)
+                .thenApply(isListed ->
+                        new ScannedRow(position, isListed ? persistenceId.substring(prefix.length()) : null));
+    }
+
+    private CompletableFuture<Boolean> isListed(String persistenceId, Row row) {
+        if (!persistenceId.startsWith(prefix)) {
+            return completedFuture(false);
+        } else if (source == IdSource.STATES) {
+            return completedFuture(!row.isNull("serializer_id"));
+        } else if (row.getLong("partition_nr") != 0) {
+            return completedFuture(false);
+        }
+        long highest = row.getLong("highest");
+        return highest < eventsPerPartition && hasStoredData(highest, row.getLong("deleted_to"))
+                ? completedFuture(true)
+                : hasStoredDataInLastPartition(persistenceId);
+    }
+
+    /** Also checks the event rows, because writes that skip the ownership check do not update the static columns. */
+    private CompletableFuture<Boolean> hasStoredDataInLastPartition(String persistenceId) {
+        FencedLog log = new FencedLog(persistenceId, partitions, eventsPerPartition, FencingMode.EVERY_WRITE, () -> {});
+        return log.findLastPartition(1)
+                .thenCompose(last ->
+                        hasStoredData(last.highestSequenceNr(), last.head().deletedTo())
+                                ? completedFuture(true)
+                                : partitions
+                                        .readHighestSequenceNr(new PartitionKey(persistenceId, last.partitionNr()))
+                                        .thenApply(lastRow -> lastRow > last.highestSequenceNr()));
+    }
+
+    private static boolean hasStoredData(long highestSequenceNr, long deletedTo) {
+        return JournalGenerations.hasStoredData(highestSequenceNr, deletedTo >= highestSequenceNr);
+    }
+}

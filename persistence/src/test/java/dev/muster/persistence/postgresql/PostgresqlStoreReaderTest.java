@@ -1,0 +1,18 @@
+package dev.muster.persistence.postgresql;
+
+import com.typesafe.config.Config;
+import dev.muster.persistence.StoreReaderContract;
+import dev.muster.persistence.store.Store;
+import org.apache.pekko.actor.ActorSystem;
+
+class PostgresqlStoreReaderTest extends StoreReaderContract {
+    @Override
+    protected Config config() {
+        return TestPostgresql.shared();
+    }
+
+    @Override
+    protected Store storeOf(ActorSystem system) {
+        return PostgresqlStore.of(system);
+    }
+}

@@ -1,0 +1,23 @@
+package dev.muster.persistence.sqlite;
+
+import com.typesafe.config.Config;
+import dev.muster.persistence.StoreReaderContract;
+import dev.muster.persistence.store.Store;
+import java.nio.file.Path;
+import org.apache.pekko.actor.ActorSystem;
+import org.junit.jupiter.api.io.TempDir;
+
+class SqliteStoreReaderTest extends StoreReaderContract {
+    @TempDir
+    static Path folder;
+
+    @Override
+    protected Config config() {
+        return SqliteConfig.on(folder.resolve("journal.db"));
+    }
+
+    @Override
+    protected Store storeOf(ActorSystem system) {
+        return SqliteStore.of(system);
+    }
+}
