@@ -258,6 +258,16 @@ public final class ApplicationKit implements AutoCloseable {
         return stored(type, id).events();
     }
 
+    /**
+     * Returns the ids that {@link Node#ids} would list, sorted. Like {@link #state}, this reads the store directly.
+     *
+     * @throws IllegalArgumentException if the entity type is not registered or stores nothing
+     */
+    public List<String> ids(Class<? extends Entity<?>> type) {
+        SimulatedCluster cluster = run.cluster();
+        return StoredEntity.listIds(cluster.store(), cluster.testNode().typeContextOf(type));
+    }
+
     private StoredEntity stored(Class<?> type, String id) {
         SimulatedCluster cluster = run.cluster();
         return new StoredEntity(cluster.store(), cluster.testNode().typeContextOf(type), id);
