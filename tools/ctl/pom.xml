@@ -108,6 +108,11 @@
         </dependency>
         <dependency>
           <groupId>dev.muster</groupId>
+          <artifactId>muster-postgresql-server</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.muster</groupId>
           <artifactId>muster-multi-jvm-testkit</artifactId>
           <scope>test</scope>
         </dependency>

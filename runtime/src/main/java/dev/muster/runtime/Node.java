@@ -158,6 +158,17 @@ public final class Node implements AutoCloseable {
     }
 
     /**
+     * Returns the ids of the stored entities of a type, across the cluster. They are read from the store page by page,
+     * without activating any entity.
+     *
+     * @param type an event-sourced entity, a durable entity or a workflow
+     * @throws IllegalArgumentException if the type is not registered with this node or stores nothing
+     */
+    public EntityIds ids(Class<?> type) {
+        return EntityIds.of(components, type);
+    }
+
+    /**
      * Returns a query over the stored events of all entities of a type, across the cluster. Use it to build a
      * projection whose offset you manage yourself; a {@linkplain Builder#consumer(String, Class, Sql) consumer} manages
      * the offset for you.

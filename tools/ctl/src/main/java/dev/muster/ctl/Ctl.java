@@ -37,6 +37,7 @@ import picocli.CommandLine.ScopeType;
             EntityCommands.WhereCommand.class,
             EntityCommands.HotEntitiesCommand.class,
             EntityCommands.InspectEntityCommand.class,
+            IdsCommand.class,
             EventsCommand.class,
             EntityCommands.LocksCommand.class,
             EntityCommands.WorkflowsCommand.class,

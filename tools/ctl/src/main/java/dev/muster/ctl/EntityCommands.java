@@ -126,7 +126,7 @@ final class EntityCommands {
         @Option(
                 names = "--stuck",
                 required = true,
-                description = "Lists the stuck workflows. Required, because other workflows cannot be listed.")
+                description = "Lists the stuck workflows. Required; the ids command lists all workflows of a type.")
         @SuppressWarnings("UnusedVariable") // Only declared so that picocli requires the option.
         private boolean isStuck;
 

@@ -1,12 +1,15 @@
 package dev.muster.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.ctl.Shop.Cart;
 import dev.muster.ctl.Shop.Order;
 import dev.muster.ctl.Shop.Price;
+import dev.muster.runtime.EntityIds;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityRef;
 import java.io.IOException;
@@ -14,6 +17,7 @@ import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -24,11 +28,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the output of the {@code entity} and {@code events} commands, which must be the same on every store. */
+/** Tests the commands that read stored entities, and {@link Node#ids}, which must behave the same on every store. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class StoredEntitiesContract {
     private Path data;
     private Node node;
+    private EntityIds idsOfStoppedNode;
 
     /** Configures a node to use the store under test. */
     abstract Node.Builder stored(Node.Builder node) throws Exception;
@@ -39,6 +44,7 @@ abstract class StoredEntitiesContract {
         data = folder;
         try (Node before = open()) {
             add(before.entity(Cart.class, "asleep"), 2);
+            idsOfStoppedNode = before.ids(Cart.class);
         }
         node = open();
     }
@@ -195,6 +201,111 @@ abstract class StoredEntitiesContract {
         } finally {
             follower.destroyForcibly();
         }
+    }
+
+    @Test
+    void listing_ids_activates_no_entity() {
+        int activations = Shop.ACTIVATIONS.get();
+
+        assertThat(run("ids", "Cart").out().lines()).contains("asleep");
+        assertThat(node.ids(Cart.class)).contains("asleep");
+        assertThat(Shop.ACTIVATIONS).hasValue(activations);
+    }
+
+    @Test
+    void an_erased_entity_is_listed_again_once_it_is_written() {
+        EntityRef<Cart> cart = node.entity(Cart.class, "relisted");
+        EntityRef<Price> price = node.entity(Price.class, "relisted");
+        add(cart, 14);
+        price.await(new Price.Put(BigDecimal.ONE));
+
+        cart.await(new Cart.Close());
+        price.await(new Price.Drop());
+        assertThat(node.ids(Cart.class)).doesNotContain("relisted");
+        assertThat(node.ids(Price.class)).doesNotContain("relisted");
+
+        add(cart, 1);
+        price.await(new Price.Put(BigDecimal.TEN));
+        assertThat(node.ids(Cart.class)).containsOnlyOnce("relisted");
+        assertThat(node.ids(Price.class)).containsOnlyOnce("relisted");
+    }
+
+    @Test
+    void a_stuck_workflow_is_listed_but_one_that_was_only_queried_is_not() {
+        node.entity(Order.class, "listed").await(Order.start(new Order.Plan("bob")));
+        node.entity(Order.class, "queried").await(Order.status());
+
+        assertThat(node.ids(Order.class).stream()).contains("listed").doesNotContain("queried");
+        await().atMost(Shop.PATIENCE)
+                .untilAsserted(
+                        () -> assertThat(run("workflows", "--stuck").out()).contains("listed", "no address for bob"));
+    }
+
+    @Test
+    void ids_are_escaped_in_text_and_exact_in_json() {
+        String id = "a|\0\n\033[2J\uD83D\uDE00";
+        node.entity(Price.class, id).await(new Price.Put(BigDecimal.ONE));
+
+        assertThat(run("ids", "Price").out().lines()).contains("a|\\u0000\\n\\u001b[2J\uD83D\uDE00");
+        assertThat(run("ids", "Price", "--json").out().lines())
+                .flatMap(line -> new CtlRun(0, line, "")
+                        .json()
+                        .path("ids")
+                        .valueStream()
+                        .map(JsonNode::asText)
+                        .toList())
+                .contains(id);
+    }
+
+    @Test
+    void iterating_and_resuming_at_a_cursor_list_each_id_once() {
+        List<String> stored =
+                IntStream.range(0, 1010).mapToObj(i -> "paged-" + i).toList();
+        for (int from = 0; from < stored.size(); from += 101) {
+            CompletableFuture.allOf(stored.subList(from, from + 101).stream()
+                            .map(id -> node.entity(Price.class, id)
+                                    .ask(new Price.Put(BigDecimal.ONE))
+                                    .toCompletableFuture())
+                            .toArray(CompletableFuture<?>[]::new))
+                    .join();
+        }
+
+        List<String> all = node.ids(Price.class).stream().toList();
+        CtlRun first = run("ids", "Price", "--limit", "3");
+        String cursor = first.err().strip().replaceFirst(".* --after ", "");
+        List<String> printed = new ArrayList<>(first.out().lines().toList());
+        printed.addAll(run("ids", "Price", "--after", cursor).out().lines().toList());
+
+        assertThat(all).containsAll(stored).doesNotHaveDuplicates();
+        assertThat(first.out()).hasLineCount(3);
+        assertThat(printed).containsAll(stored).hasSameSizeAs(all);
+        assertThat(node.ids(Price.class).after(cursor).stream().toList()).isEqualTo(all.subList(3, all.size()));
+    }
+
+    @Test
+    void listing_ids_explains_invalid_arguments() {
+        assertUsageError(run("ids", "Bell"), "Bell stores nothing");
+        assertUsageError(run("ids", "Car"), "this node has no entity type [Car]");
+        assertUsageError(run("ids", "Cart", "--after", "asleep"), "the cursor is not valid");
+        assertUsageError(run("ids", "Cart", "--limit", "0"), "--limit must be at least 1");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> node.ids(Shop.Bell.class))
+                .withMessageContaining("Bell stores nothing");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> node.ids(String.class))
+                .withMessageContaining("String is not an entity type");
+    }
+
+    @Test
+    void a_stopped_node_lists_no_ids() {
+        assertThatIllegalStateException()
+                .isThrownBy(() -> idsOfStoppedNode.page(1))
+                .withMessageContaining("this node has stopped");
+    }
+
+    private static void assertUsageError(CtlRun run, String message) {
+        assertThat(run.err()).contains(message);
+        assertThat(run.code()).isEqualTo(2);
     }
 
     private static void awaitLine(Path file, String text) {
