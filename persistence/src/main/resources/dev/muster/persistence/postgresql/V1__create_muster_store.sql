@@ -483,7 +483,8 @@ DECLARE
     entries_left int := 20000;
 BEGIN
     IF after_position > (SELECT c.position FROM muster.log_cursor c WHERE c.name = 'head')
-            OR after_mark <> 0 AND after_mark <> (SELECT l.mark FROM muster.log l WHERE l.position = after_position) THEN
+            OR after_mark <> 0
+                AND after_mark <> (SELECT l.mark FROM muster.log l WHERE l.position = after_position) THEN
         RAISE 'the offset is not in this log' USING ERRCODE = 'MU002';
     END IF;
     -- The row comparison keeps the planner on log_by_type, even if most of the log has another type.

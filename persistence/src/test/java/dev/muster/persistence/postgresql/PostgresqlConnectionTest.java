@@ -79,6 +79,24 @@ class PostgresqlConnectionTest {
         assertThat(identities.stream().map(StoreClient::get).distinct()).hasSize(1);
     }
 
+    @Test
+    void nodes_keep_waiting_for_another_that_creates_the_tables_slowly() throws SQLException {
+        long creationLock = 0x4d7573746572L;
+        try (Connection creator = StoreClient.begin(url, "SELECT pg_advisory_xact_lock(" + creationLock + ")");
+                StoreClient node = new StoreClient(url, "timeout = 50s")) {
+            CompletableFuture<?> startup =
+                    CompletableFuture.supplyAsync(() -> check(url), task -> new Thread(task).start());
+            CompletableFuture<?> request = node.store.states().acquireFence("A|1");
+
+            eventually().until(() -> node.fault().isPresent());
+            creator.rollback();
+
+            get(startup);
+            get(request);
+            assertWorks(node);
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"shop_1", "order", "public"})
     void the_schema_can_have_any_name(String schema) {

@@ -36,6 +36,8 @@ class PostgresqlUnknownOutcomeTest {
         proxy = new FaultyProxy(TestPostgresql.server().port());
         node = new StoreClient(proxy.route(TestPostgresql.sharedUrl()), "timeout = 30s");
         rival = new StoreClient(TestPostgresql.sharedUrl());
+        // The script that creates the tables names every function, so it must not pass the armed proxy.
+        get(rival.store.states().readRevision(id));
     }
 
     @AfterEach

@@ -56,7 +56,8 @@ public final class SqlErrors {
 
     /** Returns whether a failure to connect may end without an operator's help. */
     public static boolean isTransient(SQLException error) {
-        return categoryOf(error) == Category.CONNECTION;
+        Category category = categoryOf(error);
+        return category == Category.CONNECTION || category == Category.CONTENTION;
     }
 
     static StoreFault toFault(PostgresqlSettings settings, SQLException error) {

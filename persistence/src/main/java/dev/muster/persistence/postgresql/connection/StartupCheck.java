@@ -16,14 +16,29 @@ public final class StartupCheck {
      */
     public record Result(String identity, String marker) {}
 
+    /** Each attempt waits 5 s for another node that is creating the tables. */
+    private static final int MAX_ATTEMPTS = 6;
+
     private StartupCheck() {}
 
     /**
-     * Connects once, and creates the tables if they are missing and the settings allow it.
+     * Connects, and creates the tables if they are missing and the settings allow it.
      *
      * @throws IllegalStateException if the store cannot be used; the message gives the cause and the remedy
      */
     public static Result run(PostgresqlSettings settings) {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return runOnce(settings);
+            } catch (SQLException unusable) {
+                if (attempt == MAX_ATTEMPTS || SqlErrors.categoryOf(unusable) != SqlErrors.Category.CONTENTION) {
+                    throw new IllegalStateException(SqlErrors.describe(settings, unusable), unusable);
+                }
+            }
+        }
+    }
+
+    private static Result runOnce(PostgresqlSettings settings) throws SQLException {
         try (Connection connection = Connector.open(settings)) {
             PostgresqlSchema.StoreRow store =
                     PostgresqlSchema.open(connection, settings.schema(), settings.createsSchema());
@@ -37,8 +52,6 @@ public final class StartupCheck {
                 insert.execute();
             }
             return new Result(store.identity(), Long.toString(marker));
-        } catch (SQLException unusable) {
-            throw new IllegalStateException(SqlErrors.describe(settings, unusable), unusable);
         }
     }
 
