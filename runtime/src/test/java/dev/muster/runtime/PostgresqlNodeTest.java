@@ -1,5 +1,9 @@
 package dev.muster.runtime;
 
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -43,6 +47,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 class PostgresqlNodeTest {
     private static final String ODD_PASSWORD = " \"s3cret ${HOME} #&=?%20\\é\" ";
+    private static final String TOKEN = "the-token-of-this-test-node-0123456789";
     private static final String LOSS = "has lost writes that it had acknowledged";
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -107,6 +112,26 @@ class PostgresqlNodeTest {
                     .mkString(" ");
 
             assertThat(offered).contains("muster.shards").doesNotContain("postgresql.url", "postgresql.password");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void the_admin_routes_and_the_console_describe_the_store_without_credentials(@TempDir Path folder) throws Exception {
+        Path tokenFile = Files.writeString(folder.resolve("token"), TOKEN);
+        try (Node node = shop().postgresql(server.createDatabase()).web(0).settings(Map.of("muster.web-token-file", tokenFile.toString())).start()) {
+            add(node, 1);
+
+            String journal = request(node, "GET", "/muster/journal");
+            String backup = request(node, "POST", "/muster/journal/backup");
+            String entity = request(node, "GET", "/muster/entity?type=Tally&id=a");
+            String console = request(node, "GET", "/console/full/state");
+
+            assertThat(journal).contains("\"postgresql\"", "schema muster of PostgreSQL at [127.0.0.1:");
+            assertThat(backup).contains("the journal is in PostgreSQL, which is backed up with pg_dump");
+            assertThat(entity).contains("Added");
+            assertThat(console).contains("Tally");
+            assertThat(journal + backup + entity + console).doesNotContain(server.password());
         }
     }
 
@@ -262,6 +287,14 @@ class PostgresqlNodeTest {
         failure.printStackTrace(new PrintWriter(trace));
         assertThat(trace.toString()).doesNotContain(secret);
         return failure.getMessage();
+    }
+
+    private static String request(Node node, String method, String path) throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(node.webAddress() + path))
+                .header("Authorization", "Bearer " + TOKEN)
+                .method(method, HttpRequest.BodyPublishers.noBody())
+                .build();
+        return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString()).body();
     }
 
     private static boolean hasWrites(String url) throws SQLException {
