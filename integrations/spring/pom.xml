@@ -40,6 +40,11 @@
     </dependency>
     <dependency>
       <groupId>dev.muster</groupId>
+      <artifactId>muster-postgresql-server</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.muster</groupId>
       <artifactId>muster-runtime</artifactId>
     </dependency>
     <dependency>
@@ -52,10 +57,15 @@
       <artifactId>spring-boot-starter</artifactId>
     </dependency>
     <!-- The optional dependencies are used if the application has them: for web pages, problem responses, the
-         request matcher and the test slice. -->
+         request matcher, database migrations and the test slice. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-actuator</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-jdbc</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>
@@ -124,6 +134,7 @@
         <jackson.version>2.21.4</jackson.version>
         <junit.version>5.12.2</junit.version>
         <logback.version>1.5.34</logback.version>
+        <postgresql.version>42.7.11</postgresql.version>
         <sqlite.version>3.49.1.0</sqlite.version>
       </properties>
     </profile>

@@ -39,6 +39,9 @@ import org.springframework.core.env.Environment;
  * the context closes, the node leaves the cluster after the web server has stopped. Spring Boot's liveness and
  * readiness states include those of the node.
  *
+ * <p>With {@code muster.store=postgresql}, the node starts after the application's database migrations. Unless it has a
+ * URL of its own, it opens its connections with the application's JDBC connection details.
+ *
  * <p>{@link Entities} and the replicated data services {@link Counters}, {@link BoundedCounters}, {@link Sets},
  * {@link Registers}, {@link Flags} and {@link Maps} are available for injection, also into entities.
  */
@@ -74,11 +77,12 @@ public final class MusterAutoConfiguration {
         ClassLoader previousClassLoader = thread.getContextClassLoader();
         thread.setContextClassLoader(beanFactory.getBeanClassLoader());
         try {
-            return lazyNode.start(() -> createBuilder(
-                            beanFactory,
-                            environment,
-                            customizers.orderedStream().toList())
-                    .start());
+            return lazyNode.start(() -> {
+                Node.Builder node = createBuilder(
+                        beanFactory, environment, customizers.orderedStream().toList());
+                PostgresqlDefaults.applyTo(node, beanFactory, environment);
+                return node.start();
+            });
         } finally {
             thread.setContextClassLoader(previousClassLoader);
         }

@@ -41,7 +41,7 @@ final class CompletionMetadata {
 
     private static final Map<String, List<String>> VALUE_HINTS = new TreeMap<>(Map.of(
             "muster.profile", List.of("local", "lan"),
-            "muster.store", List.of("sqlite", "cassandra"),
+            "muster.store", List.of("sqlite", "postgresql", "cassandra"),
             "muster.discovery.method", List.of("seeds", "dns", "file")));
 
     private CompletionMetadata() {}

@@ -26,6 +26,12 @@ final class TestNode implements NodeCustomizer, DisposableBean {
             "muster.web-port", -1,
             "muster.web-token-file", "");
 
+    /** The node would otherwise warn that these have no effect. */
+    private static final Map<String, Object> WITHOUT_POSTGRESQL = Map.of(
+            "muster.persistence.postgresql.url", "",
+            "muster.persistence.postgresql.user", "",
+            "muster.persistence.postgresql.password", "");
+
     private final Path dataDirectory;
 
     TestNode() throws IOException {
@@ -35,6 +41,7 @@ final class TestNode implements NodeCustomizer, DisposableBean {
     @Override
     public void customize(Node.Builder builder) {
         builder.settings(ISOLATION_SETTINGS)
+                .settings(WITHOUT_POSTGRESQL)
                 .host("127.0.0.1")
                 .port(0)
                 .bind("", -1)

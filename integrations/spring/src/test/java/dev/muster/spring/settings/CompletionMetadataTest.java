@@ -44,7 +44,11 @@ class CompletionMetadataTest {
                 .containsExactlyInAnyOrderElementsOf(
                         REFERENCE.entrySet().stream().map(Map.Entry::getKey).collect(Collectors.toSet()))
                 .contains(
-                        "muster.port", "muster.swim.profile", "muster.persistence.sqlite.readers", "muster.once.most");
+                        "muster.port",
+                        "muster.swim.profile",
+                        "muster.persistence.sqlite.readers",
+                        "muster.persistence.postgresql.url",
+                        "muster.once.most");
     }
 
     @Test
@@ -66,6 +70,13 @@ class CompletionMetadataTest {
                 default -> assertThat((Object[]) shown).as(key).containsExactlyElementsOf(REFERENCE.getStringList(key));
             }
         });
+    }
+
+    @Test
+    void the_store_offers_its_three_values() {
+        assertThat(properties.get("muster.store").getHints().getValueHints())
+                .extracting(hint -> hint.getValue().toString())
+                .containsExactly("sqlite", "postgresql", "cassandra");
     }
 
     @Test

@@ -24,7 +24,8 @@ import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 
 @MusterTest
-@TestPropertySource(properties = {"muster.initial-nodes=3", "muster.data=target/not-for-tests"})
+@TestPropertySource(
+        properties = {"muster.initial-nodes=3", "muster.data=target/not-for-tests", "muster.store=postgresql"})
 class SliceTest {
     @MockitoBean
     private Prices prices;

@@ -1,0 +1,77 @@
+package dev.muster.spring;
+
+import static dev.muster.persistence.postgresql.connection.PostgresqlSettings.ROOT;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigResolveOptions;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.node.NodeDeclarations;
+import dev.muster.runtime.startup.StartupPlan;
+import java.lang.reflect.Method;
+import java.util.Map;
+import java.util.Objects;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Prepares a node that stores its data in PostgreSQL: runs the application's migrations first, and supplies the
+ * application's connection details unless the node has its own. A node with another store is left alone, whatever data
+ * source the application has.
+ */
+final class PostgresqlDefaults {
+    private PostgresqlDefaults() {}
+
+    /** Must run after all customizers, because any of them may select another store or database. */
+    static void applyTo(Node.Builder node, ConfigurableListableBeanFactory beanFactory, Environment environment) {
+        NodeDeclarations declarations = declarationsOf(node);
+        boolean needsUrl;
+        boolean needsUser;
+        boolean needsPassword;
+        try {
+            Config settings = ConfigFactory.parseMap(declarations.settings())
+                    .withFallback(StartupPlan.loadApplicationConfig())
+                    .withFallback(ConfigFactory.defaultReference())
+                    .resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
+            if (!read(settings, "muster.store").equalsIgnoreCase("postgresql")) {
+                return;
+            }
+            needsUrl = declarations.dataSource() == null
+                    && read(settings, ROOT + ".url").isEmpty();
+            needsUser = read(settings, ROOT + ".user").isEmpty();
+            // The application's password belongs to the application's user.
+            needsPassword = needsUser && read(settings, ROOT + ".password").isEmpty();
+        } catch (ConfigException | IllegalArgumentException invalid) {
+            return; // The node reports invalid settings when it starts.
+        }
+
+        DatabaseMigrations.run(beanFactory, environment);
+        if (needsUrl) {
+            ApplicationDatabase database = ApplicationDatabase.find(beanFactory, environment);
+            node.settings(Map.of(ROOT + ".url", database.url()));
+            if (needsUser) {
+                node.settings(Map.of(ROOT + ".user", database.user()));
+            }
+            if (needsPassword) {
+                node.settings(Map.of(ROOT + ".password", database.password()));
+            }
+        }
+    }
+
+    /** Ignores surrounding spaces and quotes, as the node does. */
+    private static String read(Config settings, String key) {
+        return settings.getString(key)
+                .strip()
+                .replaceFirst("^([\"'])(.*)\\1$", "$2")
+                .strip();
+    }
+
+    /** Uses reflection, so that the builder's internal state does not have to become public API. */
+    private static NodeDeclarations declarationsOf(Node.Builder node) {
+        Method accessor = Objects.requireNonNull(ReflectionUtils.findMethod(Node.Builder.class, "declarations"));
+        ReflectionUtils.makeAccessible(accessor);
+        return (NodeDeclarations) Objects.requireNonNull(ReflectionUtils.invokeMethod(accessor, node));
+    }
+}
