@@ -202,7 +202,7 @@ final class DemoCluster implements AutoCloseable {
         String data = directory.resolve("data").toString();
         List<String> arguments =
                 List.of("--port", port, "--web", "0", "--data", data, "--seeds", String.join(",", seeds));
-        DemoNodeProcess node = new DemoNodeProcess(name, flags, arguments, directory);
+        DemoNodeProcess node = new DemoNodeProcess(name, flags, store.environment(), arguments, directory);
         nodes.add(node);
         node.onExit(() -> reportExitToPeers(node));
         return node;

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -37,10 +38,13 @@ final class DemoNodeProcess {
      * Starts the process without waiting for the node to come up.
      *
      * @param flags additional JVM flags
+     * @param environment additional environment variables
      * @param arguments the arguments for {@link DemoNode}, in addition to the name
      * @param logDirectory the directory of the log file; a restarted node appends to its previous log
      */
-    DemoNodeProcess(String name, List<String> flags, List<String> arguments, Path logDirectory) throws IOException {
+    DemoNodeProcess(
+            String name, List<String> flags, Map<String, String> environment, List<String> arguments, Path logDirectory)
+            throws IOException {
         logFile = Files.createDirectories(logDirectory).resolve(name + ".log");
         List<String> allFlags = new ArrayList<>(ChildJvm.smallNodeFlags());
         allFlags.addAll(flags);
@@ -50,6 +54,7 @@ final class DemoNodeProcess {
                 DemoNode.class.getName(),
                 List.of("--with-parent", "--name", name));
         command.command().addAll(arguments);
+        command.environment().putAll(environment);
         command.redirectError(ProcessBuilder.Redirect.appendTo(logFile.toFile()));
         jvm = ChildJvm.start(name, command, JvmOutputReader.unlogged(this::onOutputLine, () -> onOutputClosed(name)));
     }

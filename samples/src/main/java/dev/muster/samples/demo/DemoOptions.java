@@ -6,7 +6,8 @@ import picocli.CommandLine.Option;
 /** The command-line options of {@code ./muster demo}. */
 @Command(
         name = "muster demo",
-        customSynopsis = "[--script] [--fresh] [--network auto|nftables|proxy|none] [--store sqlite|cassandra]")
+        customSynopsis =
+                "[--script] [--fresh] [--network auto|nftables|proxy|none] [--store sqlite|postgresql|cassandra]")
 final class DemoOptions {
     /** Whether to run the {@link ScriptedCheck} instead of reading keys. */
     @Option(names = "--script")

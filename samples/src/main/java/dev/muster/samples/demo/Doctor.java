@@ -1,5 +1,6 @@
 package dev.muster.samples.demo;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
@@ -8,8 +9,12 @@ import java.net.Socket;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 
 /**
  * Checks whether this machine can build and run Muster, for {@code ./muster doctor}. It depends only on the JDK, so it
@@ -35,16 +40,43 @@ public final class Doctor {
         doctor.runCheck("loopback", () -> checkLoopback());
         doctor.runCheck("disk", () -> checkDiskSpace(root));
         doctor.runCheck("wrapper", () -> checkMavenWrapper(root));
+        reportPostgresql();
         System.exit(doctor.failures == 0 ? 0 : 1);
     }
 
     private void runCheck(String label, Callable<String> check) {
         try {
-            OUT.printf("  OK      %-9s %s%n", label, check.call());
+            OUT.printf("  OK      %-10s %s%n", label, check.call());
         } catch (Exception e) {
             failures++;
-            OUT.printf("  FAILED  %-9s %s%n", label, e.getMessage());
+            OUT.printf("  FAILED  %-10s %s%n", label, e.getMessage());
         }
+    }
+
+    /** PostgreSQL is optional, so its absence is not a failure. */
+    private static void reportPostgresql() {
+        Optional<Path> programs = postgresqlDirectories().stream()
+                .filter(directory -> Files.isExecutable(directory.resolve("initdb")))
+                .findFirst();
+        String detail = programs.map(directory -> "muster demo --store postgresql can use " + directory)
+                .orElse("not found; for muster demo --store postgresql, install it or set POSTGRESQL_BIN");
+        OUT.printf("  %-7s %-10s %s%n", programs.isPresent() ? "OK" : "NOTE", "postgresql", detail);
+    }
+
+    /** Repeats the search order of {@code PostgresqlServer}, which is not built yet when this class runs. */
+    private static List<Path> postgresqlDirectories() {
+        String configured = System.getenv().getOrDefault("POSTGRESQL_BIN", "");
+        if (!configured.isBlank()) {
+            return List.of(Path.of(configured));
+        }
+        File debian = new File("/usr/lib/postgresql");
+        Stream<Path> newestFirst = Stream.of(Objects.requireNonNullElse(debian.list(), new String[0]))
+                .filter(version -> version.matches("[0-9]+"))
+                .sorted(Comparator.<String>comparingInt(Integer::parseInt).reversed())
+                .map(version -> debian.toPath().resolve(version).resolve("bin"));
+        String path = System.getenv().getOrDefault("PATH", "");
+        return Stream.concat(Stream.of(path.split(File.pathSeparator, -1)).map(Path::of), newestFirst)
+                .toList();
     }
 
     private static String checkJavaVersion() throws IOException {

@@ -37,7 +37,7 @@ class DemoOptionsTest {
             value = {
                 "--network radio | option '--network': expected one of [AUTO, NFTABLES, PROXY, NONE] (case-insensitive) but was 'radio'",
                 "--network       | Missing required parameter for option '--network'",
-                "--store oracle  | option '--store': expected one of [SQLITE, CASSANDRA] (case-insensitive) but was 'oracle'",
+                "--store oracle  | option '--store': expected one of [SQLITE, POSTGRESQL, CASSANDRA] (case-insensitive) but was 'oracle'",
                 "--colour        | Unknown option: '--colour'",
             })
     void invalid_arguments_are_rejected_with_a_reason(String line, String reason) {
