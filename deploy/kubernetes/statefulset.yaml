@@ -1,4 +1,4 @@
-# Runs three nodes of the cluster "shop". Replace the name, the image and the Cassandra contact points.
+# Runs three nodes of the cluster "shop". Replace the name, the image and the PostgreSQL URL and user.
 # See docs/operations/deployment.md for the remaining steps.
 apiVersion: apps/v1
 kind: StatefulSet
@@ -58,12 +58,20 @@ spec:
                 -XX:MaxRAMPercentage=60
                 -XX:+UseG1GC
                 -XX:+ExitOnOutOfMemoryError
-                -Ddatastax-java-driver.basic.contact-points=cassandra:9042
-                -Ddatastax-java-driver.basic.load-balancing-policy.local-datacenter=datacenter1
-            - name: MUSTER_STORE
-              value: cassandra
             - name: MUSTER_PROFILE
               value: lan
+
+            - name: MUSTER_STORE
+              value: postgresql
+            - name: MUSTER_PERSISTENCE_POSTGRESQL_URL
+              value: jdbc:postgresql://postgresql:5432/shop
+            - name: MUSTER_PERSISTENCE_POSTGRESQL_USER
+              value: shop
+            - name: MUSTER_PERSISTENCE_POSTGRESQL_PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  name: shop-postgresql
+                  key: password
 
             - name: MUSTER_HOST
               valueFrom:

@@ -4,7 +4,7 @@ spec:
     metadata:
       annotations:
         # A classic sidecar exits 5 s after the pod begins to terminate, just when the node starts its hand-off and needs
-        # Cassandra. A native sidecar runs until the node has exited.
+        # its store. A native sidecar runs until the node has exited.
         sidecar.istio.io/nativeSidecar: "true"
         # Nodes have their own mutual TLS, and must reach each other before they are ready.
         traffic.sidecar.istio.io/excludeInboundPorts: "7355"

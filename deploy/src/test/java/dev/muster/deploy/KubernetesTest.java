@@ -131,6 +131,22 @@ class KubernetesTest {
     }
 
     @Test
+    void the_store_is_postgresql_with_a_password_from_a_secret() {
+        assertThat(settings.storage().store()).isEqualTo(NodeSettings.Storage.Store.POSTGRESQL);
+        assertThat(environment).containsEntry("MUSTER_PERSISTENCE_POSTGRESQL_PASSWORD", "secret");
+    }
+
+    @Test
+    void the_cassandra_patch_replaces_postgresql_and_keeps_the_jvm_options() throws IOException {
+        Map<String, String> variables = patched("cassandra").environment("10.1.2.3", "secret");
+
+        assertThat(TestSettingsReader.read(variables).storage().store())
+                .isEqualTo(NodeSettings.Storage.Store.CASSANDRA);
+        assertThat(variables.keySet()).noneMatch(name -> name.contains("POSTGRESQL"));
+        assertThat(variables.get("JDK_JAVA_OPTIONS")).startsWith(environment.get("JDK_JAVA_OPTIONS"));
+    }
+
+    @Test
     void service_link_variables_are_disabled_and_would_be_harmless() {
         environment.putAll(Map.of(
                 "MUSTER_SERVICE_HOST", "10.96.0.7",

@@ -22,25 +22,27 @@ import java.util.concurrent.TimeUnit;
  * headless service.
  *
  * <p>The environment variables change only in these ways: ports become free ports, volumes become test directories,
- * Cassandra is the build's shared server, and the pod's address replaces the wildcard address.
+ * the store is a server of the test, and the pod's address replaces the wildcard address.
  */
 final class Pods implements AutoCloseable {
     static final String SECRET = "not-a-secret-at-all";
 
     private final Manifests manifests;
     private final Path folder;
-    private final String cassandra;
-    private final String keyspace = "pods_" + System.currentTimeMillis();
+    private final Store store;
     private final Map<String, String> freePorts = new HashMap<>();
     private final List<Pod> running = new CopyOnWriteArrayList<>();
     private int started;
 
     record Pod(String address, Process process, Path log) {}
 
-    Pods(Manifests manifests, Path folder, String cassandra) throws IOException {
+    /** The store's address in the manifests, the address that replaces it, and the JVM flags that a pod needs for it. */
+    record Store(String manifestAddress, String address, List<String> flags) {}
+
+    Pods(Manifests manifests, Path folder, Store store) throws IOException {
         this.manifests = manifests;
         this.folder = folder;
-        this.cassandra = cassandra;
+        this.store = store;
         for (ContainerPort port : manifests.container().getPorts()) {
             try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
                 freePorts.put(port.getContainerPort().toString(), String.valueOf(free.getLocalPort()));
@@ -65,13 +67,12 @@ final class Pods implements AutoCloseable {
                         "-XX:TieredStopAtLevel=1",
                         "-XX:MaxRAM=1g",
                         "-Djdk.net.hosts.file=" + folder.resolve("hosts"),
-                        "-Dmuster.persistence.cassandra.keyspace=" + keyspace,
-                        "-Dmuster.persistence.cassandra.schema=created",
                         "-cp",
                         System.getProperty("java.class.path"),
                         Shop.class.getName())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
+        command.command().addAll(1, store.flags());
         command.environment().clear();
         manifests
                 .environment(address, SECRET)
@@ -105,7 +106,10 @@ final class Pods implements AutoCloseable {
                         + value.substring(mount.getMountPath().length());
             }
         }
-        return freePorts.getOrDefault(value, value).replace("0.0.0.0", address).replace("cassandra:9042", cassandra);
+        return freePorts
+                .getOrDefault(value, value)
+                .replace("0.0.0.0", address)
+                .replace(store.manifestAddress(), store.address());
     }
 
     private void publish() throws IOException {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 import dev.muster.cassandra.CassandraServer;
 import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.deploy.Pods.Pod;
+import dev.muster.postgresql.PostgresqlServer;
 import io.fabric8.kubernetes.api.model.HTTPGetAction;
 import java.io.IOException;
 import java.net.URI;
@@ -52,10 +53,33 @@ class RollingUpdateIT {
     RollingUpdateIT() throws IOException {}
 
     @Test
-    void replacing_all_pods_at_new_addresses_fails_no_request(@TempDir Path folder) throws Exception {
+    void replacing_all_pods_at_new_addresses_fails_no_request_on_postgresql(@TempDir Path folder) throws Exception {
+        PostgresqlServer.unavailableReason().ifPresent(reason -> abort(reason));
+        try (PostgresqlServer server = PostgresqlServer.start()) {
+            server.execute("CREATE ROLE shop LOGIN PASSWORD '" + Pods.SECRET + "'");
+            server.execute("CREATE DATABASE shop OWNER shop");
+
+            replaceAllPods(
+                    manifests, folder, new Pods.Store("postgresql:5432", "127.0.0.1:" + server.port(), List.of()));
+        }
+    }
+
+    @Test
+    void replacing_all_pods_at_new_addresses_fails_no_request_on_cassandra(@TempDir Path folder) throws Exception {
         CassandraServer.findJavaIncompatibility().ifPresent(reason -> abort(reason));
-        try (Pods pods =
-                new Pods(manifests, folder, SharedCassandraServer.findOrStart().address())) {
+        List<String> flags = List.of(
+                "-Dmuster.persistence.cassandra.keyspace=pods_" + System.currentTimeMillis(),
+                "-Dmuster.persistence.cassandra.schema=created");
+
+        replaceAllPods(
+                manifests.patched(Manifests.FOLDER.resolve("patches/cassandra.yaml")),
+                folder,
+                new Pods.Store(
+                        "cassandra:9042", SharedCassandraServer.findOrStart().address(), flags));
+    }
+
+    private void replaceAllPods(Manifests deployed, Path folder, Pods.Store store) throws Exception {
+        try (Pods pods = new Pods(deployed, folder, store)) {
             webPort = pods.port(readiness.getPort());
             makeSecrets(pods);
             List<Pod> former = new ArrayList<>();

@@ -3,6 +3,7 @@ package dev.muster.runtime;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.cassandra.CassandraSettings;
+import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.runtime.config.ConfigWarnings;
 import dev.muster.runtime.config.SettingsReader;
 import dev.muster.runtime.startup.StartupPlan;
@@ -32,7 +33,11 @@ public final class TestSettingsReader {
                         StartupPlan.splitContactPoints(ConfigFactory.parseMap(properties)),
                         environment);
         NodeSettings settings = SettingsReader.read(merged, null);
-        CassandraSettings.from(merged);
+        if (settings.storage().store() == NodeSettings.Storage.Store.POSTGRESQL) {
+            PostgresqlSettings.from(merged, null);
+        } else {
+            CassandraSettings.from(merged);
+        }
         ConfigWarnings.forSettings(settings).forEach(sentence -> {
             throw new IllegalArgumentException(sentence);
         });
