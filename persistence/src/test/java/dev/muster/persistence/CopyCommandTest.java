@@ -15,6 +15,7 @@ import dev.muster.persistence.postgresql.connection.StartupCheck;
 import dev.muster.persistence.sqlite.SqliteConfig;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.persistence.sqlite.SqliteStore;
+import dev.muster.persistence.sqlite.rescue.JournalCommand;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.States;
 import dev.muster.persistence.store.Store;
@@ -140,9 +141,10 @@ class CopyCommandTest {
                 EventOffset offset =
                         read == 0 ? EventOffset.START : original.get(read - 1).offset();
                 List<EntityEvent<Object>> rest = readUntil("new", postgresql, offset);
+                // Only SQLite's log has bookkeeping entries, and the rows of an unfinished deletion.
                 assertThat(describe(rest.subList(0, rest.size() - 1)))
                         .isEqualTo(describe(original.subList(read, original.size()).stream()
-                                .filter(event -> event.isGap() || event.event() != BOOKKEEPING)
+                                .filter(event -> event.isGap() || !event.event().equals(BOOKKEEPING))
                                 .filter(event ->
                                         event.isGap() || !event.persistenceId().equals("Cart|half"))
                                 .toList()));
@@ -178,6 +180,19 @@ class CopyCommandTest {
         assertThat(SqliteFile.check(file)).isEqualTo(identity);
         assertThat(count("jdbc:sqlite:" + file, "event")).isEqualTo(events);
         execute("jdbc:sqlite:" + file, "UPDATE entity SET epoch = epoch + 1");
+    }
+
+    @Test
+    void a_retired_file_can_be_checked_and_backed_up() {
+        copy();
+        String backup = data.resolve("backup.db").toString();
+
+        assertThat(JournalCommand.run(List.of("check", file.toString()), Map.of())
+                        .text())
+                .contains("is intact");
+        assertThat(JournalCommand.run(List.of("backup", backup, "--data", data.toString()), Map.of())
+                        .text())
+                .contains("is a backup");
     }
 
     @Test
