@@ -2,6 +2,7 @@ package dev.muster.runtime;
 
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.runtime.node.NodeComponents;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.store.StoreReaders;
 import dev.muster.sharding.bridge.StoredEntityInspectors;
 import java.util.Collections;
@@ -96,7 +97,7 @@ public final class EntityIds implements Iterable<String> {
         if (node.system().whenTerminated().isCompleted()) {
             throw new IllegalStateException("Cannot list the ids of " + typeName + ", because this node has stopped");
         }
-        try (StoreReader store = StoreReaders.open(node.system(), node.settings())) {
+        try (StoreReader store = NodeStore.open(node.system()).openReader()) {
             StoreReader.IdPage page = store.listIds(typeName, source, cursor, limit);
             return new Page(page.ids(), page.next());
         }

@@ -6,6 +6,7 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.store.StoreReaders;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
@@ -263,6 +264,6 @@ final class EntityEndpoints {
     }
 
     private StoreReader openReader() {
-        return StoreReaders.open(node.system(), node.settings());
+        return NodeStore.open(node.system()).openReader();
     }
 }

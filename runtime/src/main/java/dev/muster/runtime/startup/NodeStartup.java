@@ -303,7 +303,7 @@ public final class NodeStartup {
                 system.classicSystem(),
                 plan.types(),
                 plan.protocol().hash(),
-                () -> StoreReaders.openView(system, plan.settings()),
+                () -> StoreReaders.openView(system),
                 JournalDurableLog::persistenceId);
         Subscription subscription = membership.subscribe(listener);
         try {

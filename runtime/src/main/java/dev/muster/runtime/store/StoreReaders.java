@@ -1,7 +1,6 @@
 package dev.muster.runtime.store;
 
 import dev.muster.persistence.reading.StoreReader;
-import dev.muster.runtime.NodeSettings;
 import dev.muster.sharding.bridge.StoredEntityInspector;
 import dev.muster.sharding.startup.StoreView;
 import java.util.Optional;
@@ -10,21 +9,16 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
-/** Opens a reader for the store that a node is configured with. */
+/** Connects the reader of a node's store to the sharding module. */
 public final class StoreReaders {
     private StoreReaders() {}
-
-    /** Opens a reader for one task; the caller closes it. */
-    public static StoreReader open(ClassicActorSystemProvider system, NodeSettings settings) {
-        return NodeStore.open(system).openReader();
-    }
 
     /**
      * Opens a reader as a {@link StoreView}, for the startup checks in the sharding module, which cannot depend on the
      * persistence module.
      */
-    public static StoreView openView(ClassicActorSystemProvider system, NodeSettings settings) {
-        return new ReaderBackedView(open(system, settings));
+    public static StoreView openView(ClassicActorSystemProvider system) {
+        return new ReaderBackedView(NodeStore.open(system).openReader());
     }
 
     /**
