@@ -31,12 +31,12 @@ class ApplicationKitIdsTest {
     public static final class Note extends DurableEntity<Note, String> {
         public record Put() implements Request<Note, Void> {}
 
-        public record Erase() implements Request<Note, Void> {}
+        public record Clear() implements Request<Note, Void> {}
 
         public Note() {
             super("");
             on(Put.class, put -> save("text").thenDone());
-            on(Erase.class, erase -> forget().thenDone());
+            on(Clear.class, clear -> forget().thenDone());
         }
     }
 
@@ -50,7 +50,7 @@ class ApplicationKitIdsTest {
             }
             for (String id : List.of("erased", "a", "unwritten")) {
                 kit.await(kit.entity(Tally.class, id).ask(new Tally.Erase()));
-                kit.await(kit.entity(Note.class, id).ask(new Note.Erase()));
+                kit.await(kit.entity(Note.class, id).ask(new Note.Clear()));
             }
             kit.await(kit.entity(Tally.class, "a").ask(new Tally.Add()));
 

@@ -1,9 +1,5 @@
 package dev.muster.runtime;
 
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -19,6 +15,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,9 +117,13 @@ class PostgresqlNodeTest {
 
     @Test
     @Tag("slow")
-    void the_admin_routes_and_the_console_describe_the_store_without_credentials(@TempDir Path folder) throws Exception {
+    void the_admin_routes_and_the_console_describe_the_store_without_credentials(@TempDir Path folder)
+            throws Exception {
         Path tokenFile = Files.writeString(folder.resolve("token"), TOKEN);
-        try (Node node = shop().postgresql(server.createDatabase()).web(0).settings(Map.of("muster.web-token-file", tokenFile.toString())).start()) {
+        try (Node node = shop().postgresql(server.createDatabase())
+                .web(0)
+                .settings(Map.of("muster.web-token-file", tokenFile.toString()))
+                .start()) {
             add(node, 1);
 
             String journal = request(node, "GET", "/muster/journal");
@@ -219,6 +223,9 @@ class PostgresqlNodeTest {
             assertThat(Files.readString(log))
                     .containsPattern("muster: PostgreSQL at .* " + LOSS)
                     .doesNotContain("s3cret");
+            assertThatThrownBy(() -> shop().postgresql(url).start())
+                    .isInstanceOf(StartFailure.class)
+                    .hasMessageContaining(LOSS);
         } finally {
             process.destroyForcibly();
         }
@@ -294,7 +301,9 @@ class PostgresqlNodeTest {
                 .header("Authorization", "Bearer " + TOKEN)
                 .method(method, HttpRequest.BodyPublishers.noBody())
                 .build();
-        return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString()).body();
+        return HttpClient.newHttpClient()
+                .send(request, HttpResponse.BodyHandlers.ofString())
+                .body();
     }
 
     private static boolean hasWrites(String url) throws SQLException {

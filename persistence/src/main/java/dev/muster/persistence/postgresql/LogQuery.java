@@ -4,6 +4,8 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
+import dev.muster.persistence.postgresql.connection.Operation;
+import dev.muster.persistence.postgresql.connection.Request;
 import dev.muster.persistence.postgresql.connection.Session;
 import dev.muster.persistence.postgresql.connection.SqlErrors;
 import java.nio.charset.StandardCharsets;
@@ -24,29 +26,40 @@ record LogQuery(StoreContext context, String entityType, Slices slices, SliceStr
      */
     record Page<E>(List<E> events, LogOffset end, EventOffset next) {}
 
+    private record Read(LogQuery query, EventOffset after) {}
+
+    /** Fails only the request if its offset is invalid, because that is no failure of the connection. */
+    private static final Operation<Read, Page<EntityEvent<byte[]>>> READ_PAGE = new Operation<>() {
+        @Override
+        public void execute(Session session, List<Request<Read, Page<EntityEvent<byte[]>>>> batch) throws SQLException {
+            Request<Read, Page<EntityEvent<byte[]>>> request = batch.get(0);
+            EventOffset after = request.argument().after();
+            try {
+                request.succeed(request.argument().query().query(session, LogOffset.parse(after, session.storeRow())));
+            } catch (IllegalArgumentException invalid) {
+                request.fail(invalid);
+            } catch (SQLException failed) {
+                if (!SqlErrors.UNKNOWN_OFFSET.equals(failed.getSQLState())) {
+                    throw failed;
+                }
+                request.fail(LogOffset.aheadOfStore(after));
+            }
+        }
+
+        @Override
+        public int maxBatchSize() {
+            return 1;
+        }
+    };
+
     CompletableFuture<Page<EntityEvent<Object>>> readPageAfter(EventOffset after) {
         return context.database()
                 .reads()
-                .run(session -> query(session, after))
-                .thenCompose(page -> page)
+                .submit(READ_PAGE, new Read(this, after))
                 .thenApplyAsync(
                         page -> new Page<>(
                                 page.events().stream().map(this::deserialize).toList(), page.end(), page.next()),
                         context.executor());
-    }
-
-    /** Returns the rejection of an offset as a failed future, because it is no failure of the connection. */
-    private CompletableFuture<Page<EntityEvent<byte[]>>> query(Session session, EventOffset after) throws SQLException {
-        try {
-            return CompletableFuture.completedFuture(query(session, LogOffset.parse(after, session.storeRow())));
-        } catch (IllegalArgumentException invalid) {
-            return CompletableFuture.failedFuture(invalid);
-        } catch (SQLException failed) {
-            if (SqlErrors.UNKNOWN_OFFSET.equals(failed.getSQLState())) {
-                return CompletableFuture.failedFuture(LogOffset.aheadOfStore(after));
-            }
-            throw failed;
-        }
     }
 
     private Page<EntityEvent<byte[]>> query(Session session, LogOffset after) throws SQLException {

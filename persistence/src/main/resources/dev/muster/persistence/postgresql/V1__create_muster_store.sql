@@ -97,6 +97,9 @@ CREATE TABLE muster.writer (
     is_retired boolean NOT NULL DEFAULT false,
     seen_at timestamptz NOT NULL DEFAULT now()) WITH (fillfactor = 20);
 
+-- A row means that a node has found acknowledged writes missing. It keeps all nodes out until an operator deletes it.
+CREATE TABLE muster.detected_loss (detected_at timestamptz PRIMARY KEY DEFAULT clock_timestamp());
+
 CREATE TABLE muster.cluster_record (
     name text PRIMARY KEY,
     revision bigint NOT NULL,
@@ -123,15 +126,25 @@ BEGIN
     END IF;
 END $$;
 
--- Fails with MU001 unless every writer has at least the given count.
+-- Fails with MU001 unless every writer has at least the given count, and no other node has recorded a loss.
 CREATE FUNCTION muster.check_writes(writer_ids bigint[], write_counts bigint[]) RETURNS void
 LANGUAGE plpgsql SET enable_seqscan = off SET jit = off SET plan_cache_mode = force_generic_plan
 SET lock_timeout = '100ms' AS $$
 BEGIN
     IF EXISTS (SELECT FROM unnest(writer_ids, write_counts) known(id, writes)
-               WHERE coalesce((SELECT w.writes FROM muster.writer w WHERE w.id = known.id), 0) < known.writes) THEN
+               WHERE coalesce((SELECT w.writes FROM muster.writer w WHERE w.id = known.id), 0) < known.writes)
+            OR EXISTS (SELECT FROM muster.detected_loss) THEN
         RAISE 'acknowledged writes are missing' USING ERRCODE = 'MU001';
     END IF;
+END $$;
+
+-- Records a loss. It checks again, because this connection may lead to a server that has all writes.
+CREATE FUNCTION muster.record_loss(writer_ids bigint[], write_counts bigint[]) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM muster.check_writes(writer_ids, write_counts);
+EXCEPTION WHEN SQLSTATE 'MU001' THEN
+    INSERT INTO muster.detected_loss SELECT clock_timestamp() WHERE NOT EXISTS (SELECT FROM muster.detected_loss)
+    ON CONFLICT DO NOTHING;
 END $$;
 
 -- Gives a thread a new writer row and retires its previous one, so that a request which is still on its way over an

@@ -6,6 +6,7 @@ import static dev.muster.persistence.postgresql.StoreClient.get;
 import static dev.muster.persistence.postgresql.StoreClient.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
@@ -16,6 +17,7 @@ import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.States;
 import dev.muster.postgresql.PgBouncer;
 import dev.muster.postgresql.PostgresqlServer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -180,6 +182,24 @@ class PostgresqlOutageTest {
         assertThat(failureOf(node.append(journal, 3, "more"))).hasMessageContaining("has lost writes");
         assertThat(failureOf(node.store.states().readRevision("B|1"))).hasMessageContaining("has lost writes");
         assertThat(failureOf(node.read("A", EventOffset.START, 1))).hasMessageContaining("has lost writes");
+
+        await().atMost(Duration.ofMinutes(1))
+                .until(() -> PostgresqlStore.of(node.system)
+                        .database()
+                        .whenWritesLost()
+                        .toCompletableFuture()
+                        .isDone());
+        try (StoreClient unaware = new StoreClient(replica.url())) {
+            assertThat(failureOf(unaware.store.states().readRevision("B|1")))
+                    .hasMessageContaining("DELETE FROM muster.detected_loss");
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> PostgresqlStore.of(unaware.system)
+                            .database()
+                            .whenWritesLost()
+                            .toCompletableFuture()
+                            .isDone());
+        }
+        replica.execute("DELETE FROM muster.detected_loss");
 
         StoreClient restarted = closeLater(new StoreClient(replica.url()));
         assertThat(failureOf(restarted.read("A", lost, 1))).hasMessageContaining("ahead of the store");

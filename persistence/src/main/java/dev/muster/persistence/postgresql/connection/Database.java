@@ -42,6 +42,7 @@ public final class Database implements AutoCloseable {
     private final RequestQueue cleanup;
     private final RequestQueue control;
     private final AtomicLong timeouts = new AtomicLong();
+    private final AtomicReference<@Nullable StoreFault> loss = new AtomicReference<>();
     private final CompletableFuture<StoreFault> writesLost = new CompletableFuture<>();
     private final AtomicReference<PostgresqlSchema.@Nullable StoreRow> storeRow = new AtomicReference<>();
 
@@ -102,8 +103,9 @@ public final class Database implements AutoCloseable {
 
     /** Returns what currently keeps the store from working, if anything. */
     public Optional<StoreFault> fault() {
-        return writesLost.isDone()
-                ? Optional.of(writesLost.join())
+        StoreFault lost = loss.get();
+        return lost != null
+                ? Optional.of(lost)
                 : workers.stream().map(Worker::fault).filter(Objects::nonNull).findFirst();
     }
 
@@ -203,12 +205,12 @@ public final class Database implements AutoCloseable {
 
     IllegalStateException toException(SQLException error) {
         return new IllegalStateException(
-                writesLost.isDone() ? writesLost.join().sentence() : SqlErrors.describe(settings, error), error);
+                loss.get() != null ? SqlErrors.describeLoss(settings) : SqlErrors.describe(settings, error), error);
     }
 
     synchronized void onFaultChanged() {
         Optional<StoreFault> current = fault();
-        if (current.isPresent() != isFaultLogged && !isClosed && !writesLost.isDone()) {
+        if (current.isPresent() != isFaultLogged && !isClosed && loss.get() == null) {
             isFaultLogged = current.isPresent();
             current.ifPresentOrElse(
                     fault -> LOG.warn("{}; retrying", fault.sentence()),
@@ -216,14 +218,31 @@ public final class Database implements AutoCloseable {
         }
     }
 
+    /** Fails all requests, and records the loss before the node stops, so that a supervisor's restart cannot hide it. */
     void onWritesLost() {
-        String message = settings.describe()
-                + " has lost writes that it had acknowledged to this node, probably because an outdated replica was promoted or a backup was restored. Bring back the server that has them and restart all nodes. Restarting them without it accepts the loss.";
+        String message = SqlErrors.describeLoss(settings);
+        StoreFault found = new StoreFault(StoreFault.Kind.DAMAGED, message);
+        boolean isFirst = loss.compareAndSet(null, found);
         queues.forEach(queue -> queue.close(message));
-        if (writesLost.complete(new StoreFault(StoreFault.Kind.DAMAGED, message))) {
-            LOG.error("{}", message);
-        }
         abandonRequests(request -> true, () -> message);
+        if (isFirst) {
+            LOG.error("{}", message);
+            recordLoss();
+            writesLost.complete(found);
+        }
+    }
+
+    @SuppressWarnings("CatchingUnchecked") // The connection may be user code, and the node must stop in any case.
+    private void recordLoss() {
+        try (Connection connection = Connector.open(settings)) {
+            Session session = new Session(connection, this, new WriteCounter());
+            session.query("SELECT muster.record_loss(?, ?)", session.withAcknowledgedWrites(), row -> {});
+        } catch (SQLException | RuntimeException failed) {
+            LOG.error(
+                    "Failed to record the loss in {}, so restarted nodes will not be aware of it: {}",
+                    settings.describe(),
+                    failed.getMessage());
+        }
     }
 
     private RequestQueue addGroup(String name, int connections) {

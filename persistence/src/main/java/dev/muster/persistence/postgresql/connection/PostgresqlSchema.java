@@ -31,7 +31,7 @@ public final class PostgresqlSchema {
             " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = ? AND c.relkind = 'r'";
 
     private static final String SELECT_FORBIDDEN_TABLE = "SELECT min(c.relname::text)" + FROM_TABLES
-            + " AND c.relname IN ('entity', 'event', 'snapshot', 'state', 'pending', 'log', 'log_cursor', 'writer', 'cluster_record') AND NOT (has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT') AND has_table_privilege(c.oid, 'INSERT') AND has_table_privilege(c.oid, 'UPDATE') AND has_table_privilege(c.oid, 'DELETE'))";
+            + " AND c.relname IN ('entity', 'event', 'snapshot', 'state', 'pending', 'log', 'log_cursor', 'writer', 'detected_loss', 'cluster_record') AND NOT (has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT') AND has_table_privilege(c.oid, 'INSERT') AND has_table_privilege(c.oid, 'UPDATE') AND has_table_privilege(c.oid, 'DELETE'))";
 
     /**
      * The row of the {@code store} table.

@@ -68,6 +68,9 @@ public final class SqlErrors {
 
     /** Returns one line with the database and the cause. */
     public static String describe(PostgresqlSettings settings, SQLException error) {
+        if (stateOf(error).equals(WRITES_LOST)) {
+            return describeLoss(settings);
+        }
         String reason = error.getCause() instanceof SocketTimeoutException
                 ? "the server did not respond in time"
                 : String.valueOf(error.getMessage()).lines().findFirst().orElse("");
@@ -79,6 +82,12 @@ public final class SqlErrors {
 
     static SQLException unsuitable(String reason) {
         return new SQLException(reason, UNSUITABLE);
+    }
+
+    static String describeLoss(PostgresqlSettings settings) {
+        return settings.describe()
+                + " has lost writes that it had acknowledged, probably because an outdated replica was promoted or a backup was restored. Bring back the server that has them, or stop all nodes and accept the loss with: "
+                + PostgresqlSchema.qualify("DELETE FROM muster.detected_loss", settings.schema());
     }
 
     static String stateOf(SQLException error) {

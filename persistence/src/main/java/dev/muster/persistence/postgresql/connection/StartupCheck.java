@@ -3,6 +3,7 @@ package dev.muster.persistence.postgresql.connection;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -43,6 +44,9 @@ public final class StartupCheck {
             PostgresqlSchema.StoreRow store =
                     PostgresqlSchema.open(connection, settings.schema(), settings.createsSchema());
             requireCompleteCopy(store);
+            try (Statement check = connection.createStatement()) {
+                check.execute(PostgresqlSchema.qualify("SELECT muster.check_writes('{}', '{}')", settings.schema()));
+            }
             long marker = RandomIds.next();
             try (PreparedStatement insert = connection.prepareStatement(PostgresqlSchema.qualify(
                     "WITH expired AS (DELETE FROM muster.writer WHERE seen_at < now() - make_interval(days => ?)) INSERT INTO muster.writer (id, writes) VALUES (?, 0)",
