@@ -173,6 +173,18 @@ class PostgresqlConnectionTest {
     }
 
     @Test
+    void an_exhausted_pool_is_reported_with_the_size_that_it_needs() {
+        DataSource exhausted = dataSource(() -> new CompletableFuture<Connection>().get());
+
+        try (StoreClient node = new StoreClient(exhausted, "timeout = 1s")) {
+            failureOf(node.store.states().readRevision("A|1"));
+            eventually().until(() -> node.fault().isPresent());
+
+            assertThat(node.fault().orElseThrow().sentence()).contains("the pool has seven connections");
+        }
+    }
+
+    @Test
     void a_data_source_without_autocommit_commits_every_write() {
         DataSource dataSource = dataSource(() -> {
             Connection connection = DriverManager.getConnection(url);

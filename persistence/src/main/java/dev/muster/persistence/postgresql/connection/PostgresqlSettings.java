@@ -93,6 +93,9 @@ public record PostgresqlSettings(
         if (url.isEmpty()) {
             return "was empty";
         }
+        if (url.matches("(?s)postgres(ql)?://.*")) {
+            return "but it is a libpq URL; write postgres://USER:PASSWORD@HOST/DATABASE as jdbc:postgresql://HOST/DATABASE, and set user and password separately";
+        }
         return url.startsWith("jdbc:postgresql:")
                 ? "but it contains credentials, a space or a parameter before the '?'; set user and password separately"
                 : "but it does not start with jdbc:postgresql:";

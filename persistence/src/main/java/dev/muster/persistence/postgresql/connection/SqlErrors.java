@@ -18,6 +18,7 @@ public final class SqlErrors {
     private static final String UNSUITABLE = "MU003";
 
     private static final String DISK_FULL = "53100";
+    private static final String INVALID_PASSWORD = "28P01";
 
     /** What a failed statement means for its requests. */
     enum Category {
@@ -77,7 +78,23 @@ public final class SqlErrors {
         String cause = error.getCause() instanceof UnknownHostException unknown
                 ? " Unknown host: " + unknown.getMessage()
                 : "";
-        return "Cannot use " + settings.describe() + ": " + reason + cause;
+        return "Cannot use " + settings.describe() + ": " + reason + cause + loginHint(settings, error);
+    }
+
+    /** Names a likely cause of a rejected login that the server's message does not reveal. */
+    private static String loginHint(PostgresqlSettings settings, SQLException error) {
+        if (settings.dataSource() != null || !stateOf(error).equals(INVALID_PASSWORD)) {
+            return "";
+        }
+        if (settings.user().isEmpty() && !settings.url().matches(".*[?&]user=.*")) {
+            return "; " + PostgresqlSettings.ROOT + ".user is not set";
+        }
+        if (settings.url().matches(".*[?&]password=.*")) {
+            return "; the password in the URL takes precedence over the setting, and must be percent-encoded";
+        }
+        return settings.password().matches("(?s)\\s.*|.*\\s|\".*\"|'.*'")
+                ? "; whitespace and quotes around " + PostgresqlSettings.ROOT + ".password count as part of it"
+                : "";
     }
 
     static SQLException unsuitable(String reason) {

@@ -61,10 +61,17 @@ final class Worker {
                         && since != null
                         && System.nanoTime() - since
                                 > database.settings().timeout().toNanos()
-                ? new StoreFault(
-                        StoreFault.Kind.UNAVAILABLE,
-                        "Cannot use " + database.settings().describe() + ": timed out waiting for a connection")
+                ? connectionTimeout(database.settings())
                 : last;
+    }
+
+    private static StoreFault connectionTimeout(PostgresqlSettings settings) {
+        String remedy = settings.dataSource() == null
+                ? ""
+                : "; check that the server is up and that the pool has seven connections for this node alone";
+        return new StoreFault(
+                StoreFault.Kind.UNAVAILABLE,
+                "Cannot use " + settings.describe() + ": timed out waiting for a connection" + remedy);
     }
 
     List<? extends Request<?, ?>> currentBatch() {
