@@ -63,6 +63,10 @@ record ClusterResources(
         } finally {
             closeNetworkAndDisk(network, disk);
         }
+        ClusterSchema schema = settings.schema();
+        if (schema != null) {
+            schema.drop();
+        }
     }
 
     private static void closeNetworkAndDisk(@Nullable FaultyNetwork network, @Nullable FillableDisk disk) {

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of one test cluster: the values of {@link ClusterTest} plus those specific to one run.
@@ -15,6 +16,7 @@ import java.util.stream.IntStream;
  * @param faults the kinds of fault that the test declares
  * @param seed the seed of all random choices in the test
  * @param directory the directory for logs and data
+ * @param schema the store of the nodes, or null if they use SQLite in the directory
  */
 record ClusterSettings(
         int nodes,
@@ -26,7 +28,8 @@ record ClusterSettings(
         String title,
         DeclaredFaults faults,
         long seed,
-        Path directory) {
+        Path directory,
+        @Nullable ClusterSchema schema) {
     private static final int MAX_NODES = 16;
 
     ClusterSettings {
@@ -39,7 +42,13 @@ record ClusterSettings(
         TestNodeFactory.requireNoArgConstructor(setup);
     }
 
-    static ClusterSettings of(ClusterTest test, String title, DeclaredFaults faults, long seed, Path directory) {
+    static ClusterSettings of(
+            ClusterTest test,
+            String title,
+            DeclaredFaults faults,
+            long seed,
+            Path directory,
+            @Nullable ClusterSchema schema) {
         return new ClusterSettings(
                 test.nodes(),
                 test.formation(),
@@ -50,7 +59,8 @@ record ClusterSettings(
                 title,
                 faults,
                 seed,
-                directory);
+                directory,
+                schema);
     }
 
     /** Returns a copy for another run of the test, with {@code suffix} appended to the title and the directory name. */
@@ -65,7 +75,8 @@ record ClusterSettings(
                 title + suffix,
                 faults,
                 seed,
-                directory.resolveSibling(directory.getFileName() + suffix));
+                directory.resolveSibling(directory.getFileName() + suffix),
+                schema == null ? null : ClusterSchema.newIn(schema.url()));
     }
 
     List<String> initialNodeNames() {

@@ -38,6 +38,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * is none, the test is skipped with the reason. To request a mode, set {@code -Dcluster.network=} to
  * {@code namespaces}, {@code nftables}, {@code proxy} or {@code filter}.
  *
+ * <p>The nodes share a new SQLite store. With {@code -Dcluster.postgresql=} set to a JDBC URL, they use a new schema in
+ * that database instead, which is dropped after the test.
+ *
  * <p>If the host or one of the JVMs stalls unexpectedly for {@code -Dcluster.stall-bound=} (2 seconds by default), the
  * result is unreliable and the test is aborted. With {@code -Dcluster.on-stall=fail} it fails instead, so that a build
  * cannot pass without completing it.

@@ -50,6 +50,7 @@ record ClusterWarmup(String dataDirectory) implements TargetFactory<AutoCloseabl
                         seeds,
                         JOIN_TIMEOUT,
                         dataDirectory,
+                        null,
                         List.of(WarmupCounter.class),
                         NodeSetup.Plain.class)
                 .start();

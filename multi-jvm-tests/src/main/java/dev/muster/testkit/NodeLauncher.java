@@ -160,6 +160,7 @@ final class NodeLauncher {
 
     private TestNodeFactory buildNodeFactory(String name, List<String> seeds) {
         Attachment attachment = attachments.getOrAttach(name);
+        ClusterSchema schema = settings.schema();
         return new TestNodeFactory(
                 name,
                 attachment.host(),
@@ -167,6 +168,7 @@ final class NodeLauncher {
                 seeds,
                 JOIN_TIMEOUT,
                 settings.dataDirectory().toString(),
+                schema == null ? null : schema.url(),
                 releaseOf(name).hostedEntityTypes(settings.entities()),
                 settings.setup());
     }
@@ -174,6 +176,10 @@ final class NodeLauncher {
     private List<String> jvmFlags(String name) {
         List<String> flags = new ArrayList<>(NodeLogging.jvmFlags());
         flags.addAll(attachments.jvmFlags(name));
+        ClusterSchema schema = settings.schema();
+        if (schema != null) {
+            flags.add(schema.jvmFlag());
+        }
         flags.addAll(settings.jvmFlags());
         return flags;
     }

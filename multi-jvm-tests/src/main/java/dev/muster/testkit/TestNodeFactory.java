@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Starts a node in its forked JVM. It is sent to that JVM, so all components must be serializable. */
 record TestNodeFactory(
@@ -26,6 +27,7 @@ record TestNodeFactory(
         List<String> seeds,
         Duration joinTimeout,
         String dataDirectory,
+        @Nullable String postgresqlUrl,
         List<Class<? extends Entity<?>>> entities,
         Class<? extends NodeSetup> setup)
         implements TargetFactory<Node> {
@@ -44,6 +46,9 @@ record TestNodeFactory(
                 .joinTimeout(joinTimeout)
                 .profile(Profile.LOCAL)
                 .data(Path.of(dataDirectory));
+        if (postgresqlUrl != null) {
+            node.postgresql(postgresqlUrl);
+        }
         configureDiscovery(node);
         entities.forEach(type -> registerEntity(node, type));
         instantiate(setup).prepare(name, node);

@@ -3,6 +3,7 @@ package dev.muster.testkit;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
 import dev.muster.faults.FaultyNetwork;
+import dev.muster.faults.NetworkMode;
 import dev.muster.testkit.history.History;
 import dev.muster.testkit.network.NetworkChoice;
 import dev.muster.testkit.process.Debugging;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -64,6 +66,10 @@ final class TestRun {
     }
 
     private Cluster start() {
+        if (spec.settings().schema() != null && spec.settings().faults().contains(FaultKind.DISK_FULL)) {
+            throw new TestAbortedException(
+                    "DISK_FULL needs the embedded store, but " + ClusterSchema.OPTION + " is set");
+        }
         long beginNanos = System.nanoTime();
         LocalNetworkProvider networkProvider =
                 new LocalNetworkProvider(spec.settings().seed());
@@ -89,11 +95,26 @@ final class TestRun {
         if (kinds.isEmpty()) {
             return null;
         }
-        NetworkChoice choice = NetworkChoice.select(spec.modes(), kinds, networkProvider);
+        NetworkChoice choice = NetworkChoice.select(modesThatReachTheStore(), kinds, networkProvider);
         if (choice instanceof NetworkChoice.Unavailable unavailable) {
             throw new TestAbortedException(unavailable.message(kinds));
         }
         return ((NetworkChoice.Selected) choice).network();
+    }
+
+    /** A node in a network namespace reaches only the other nodes. */
+    private List<NetworkMode> modesThatReachTheStore() {
+        if (spec.settings().schema() == null) {
+            return spec.modes();
+        }
+        List<NetworkMode> modes = spec.modes().stream()
+                .filter(mode -> mode != NetworkMode.NAMESPACES)
+                .toList();
+        if (modes.isEmpty()) {
+            throw new TestAbortedException("Nodes in network namespaces cannot reach the server in "
+                    + ClusterSchema.OPTION + "; allow another network mode");
+        }
+        return modes;
     }
 
     /** Returns a line such as {@code CounterIT.x: 3 nodes, network namespaces, up in 2.9 s, 4.1 CPU-s, seed 42}. */
@@ -101,10 +122,11 @@ final class TestRun {
         FaultyNetwork network = started.resources().network();
         return String.format(
                 Locale.ROOT,
-                "%s: %d nodes, %s, up in %.1f s%s, seed %d",
+                "%s: %d nodes, %s%s, up in %.1f s%s, seed %d",
                 spec.settings().title(),
                 started.nodes().size(),
                 network == null ? "plain loopback" : NetworkChoice.describe(network.mode()),
+                spec.settings().schema() == null ? "" : ", " + spec.settings().schema(),
                 startupTime.toMillis() / 1000.0,
                 formatCpuTime(started),
                 spec.settings().seed());

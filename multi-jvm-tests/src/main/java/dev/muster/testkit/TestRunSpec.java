@@ -67,7 +67,10 @@ record TestRunSpec(
                 type.getSimpleName() + "." + invocationName,
                 faults,
                 seed,
-                TestDirectories.forTest(type.getName() + "." + invocationName));
+                TestDirectories.forTest(type.getName() + "." + invocationName),
+                readOption(context, ClusterSchema.OPTION)
+                        .map(ClusterSchema::newIn)
+                        .orElse(null));
         FaultPlan plan = property == null ? null : loadOrGeneratePlan(context, property, settings);
         RerunCommand rerun = new RerunCommand(type.getName(), method.getName());
         Duration bound = DurationOptionParser.parse(

@@ -40,6 +40,8 @@ final class CompetingOwner {
         Node.Builder builder = Node.named("rival").data(storage.data()).entity(Ledger.class, Ledger::new, EAGER);
         if (storage.store() == NodeSettings.Storage.Store.CASSANDRA) {
             OnCassandra.choose(builder);
+        } else if (storage.store() == NodeSettings.Storage.Store.POSTGRESQL) {
+            builder.postgresql(host.system().settings().config().getString("muster.persistence.postgresql.url"));
         }
         rival = builder.start();
     }

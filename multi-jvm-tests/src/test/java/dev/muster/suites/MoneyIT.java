@@ -60,7 +60,7 @@ class MoneyIT {
      * Queries the workflows only after the money has arrived, because they must finish without being activated by a
      * request.
      */
-    private static void requireRightBooks(Cluster cluster, int begun, BitSet acknowledged) {
+    static void requireRightBooks(Cluster cluster, int begun, BitSet acknowledged) {
         ClusterNode auditor = cluster.node("n1");
         try {
             cluster.await(

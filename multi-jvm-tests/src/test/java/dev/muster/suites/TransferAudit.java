@@ -21,7 +21,8 @@ import org.apache.pekko.stream.javadsl.Sink;
  * JVM.
  */
 final class TransferAudit {
-    private static final int ACCOUNTS = 100;
+    static final int ACCOUNTS = 100;
+
     private static final int ONE_IS_REFUSED_OF = 20;
     private static final int AT_ONCE = 500;
     private static final int MAX_FAULTS = 20;

@@ -3,6 +3,7 @@ package dev.muster.suites.locks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.FaultKind;
+import dev.muster.runtime.NodeSettings;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
@@ -176,6 +177,10 @@ class LocksIT {
      * nodes.
      */
     private static void pauseBetweenWrites(ClusterNode victim) throws SQLException {
+        if (victim.call(node -> node.settings().storage().store() != NodeSettings.Storage.Store.SQLITE)) {
+            victim.pause();
+            return;
+        }
         String file = victim.call(node -> node.settings()
                 .storage()
                 .data()
