@@ -37,7 +37,9 @@ final class CompetingOwner {
 
     static void start(Node host) {
         NodeSettings.Storage storage = host.settings().storage();
-        Node.Builder builder = Node.named("rival").data(storage.data()).entity(Ledger.class, Ledger::new, EAGER);
+        // Rivals with the same cluster name would find each other through the store and form one cluster.
+        String name = "rival-" + ProcessHandle.current().pid();
+        Node.Builder builder = Node.named(name).data(storage.data()).entity(Ledger.class, Ledger::new, EAGER);
         if (storage.store() == NodeSettings.Storage.Store.CASSANDRA) {
             OnCassandra.choose(builder);
         } else if (storage.store() == NodeSettings.Storage.Store.POSTGRESQL) {
