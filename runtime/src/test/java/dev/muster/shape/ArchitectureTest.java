@@ -74,7 +74,7 @@ class ArchitectureTest {
                         "dev.muster.sharding.entity.EvictionHeap",
                         "dev.muster.crdt.AWSet",
                         "dev.muster.faults.FaultPlan")
-                .doesNotContain("dev.muster.sharding.storage.JournalActor");
+                .doesNotContain("dev.muster.sharding.storage.EventStorage");
     }
 
     @Test

@@ -19,7 +19,6 @@ import dev.muster.sharding.request.OutboxMessageKey;
 import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
-import dev.muster.sharding.storage.JournalActor;
 import dev.muster.sharding.storage.RebuildLimiter;
 import dev.muster.sharding.threads.EntityThreads;
 import java.time.Duration;
@@ -237,7 +236,6 @@ final class ReleaseHost<E extends Entity<E>> {
                     .match(
                             WakeupScheduleActor.Register.class,
                             register -> register.callback().accept(null))
-                    .match(JournalActor.Open.class, open -> getContext().actorOf(JournalActor.props(open)))
                     .matchAny(other -> {})
                     .build();
         }

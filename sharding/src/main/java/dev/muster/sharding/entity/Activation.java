@@ -353,6 +353,8 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
             }
         } else if (message instanceof Report report) {
             onStorageResult(report);
+        } else if (message instanceof EntityStorage.Continuation continuation) {
+            continueStorageOperation(continuation);
         } else if (message instanceof WakeupRegistered registration) {
             onWakeupRegistered(registration);
         } else {
@@ -392,8 +394,14 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         drainBacklogAndStash();
     }
 
-    /**
-     * Starts the write that was waiting for its wake-up time to be stored. If that failed, the write is treated as
+    @SuppressWarnings("ReferenceEquality") // identity tells the current instance's storage from an earlier one
+    private void continueStorageOperation(EntityStorage.Continuation continuation) {
+        if (continuation.from() == storage) {
+            continuation.step().run();
+        }
+    }
+
+    /** Starts the write that was waiting for its wake-up time to be stored. If that failed, the write is treated as
      * rejected.
      */
     @SuppressWarnings("ReferenceEquality") // identity tells the current instance's storage from an earlier one
@@ -666,7 +674,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     private @Nullable Throwable createAndRecoverInstance(String trace) {
         EntityInstance created;
         try {
-            storage = entities.openStorage(this, shard.ownerActor());
+            storage = entities.openStorage(this);
             created = new EntityInstance(this, entities, storage);
         } catch (Throwable thrown) { // The user's constructor may throw anything.
             return onStartFailed(thrown);

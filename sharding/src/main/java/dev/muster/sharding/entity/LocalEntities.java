@@ -16,7 +16,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
-import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Cancellable;
 import org.slf4j.Logger;
@@ -110,8 +109,8 @@ public final class LocalEntities {
     }
 
     /** Creates the storage for a new instance of an entity. */
-    EntityStorage openStorage(Activation activation, ActorRef ownerActor) {
-        return storage.open(activation, ownerActor, system);
+    EntityStorage openStorage(Activation activation) {
+        return storage.open(activation, system);
     }
 
     Executor executor() {

@@ -10,7 +10,6 @@ import dev.muster.sharding.routing.ControlMessage.HandOffWithdrawn;
 import dev.muster.sharding.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.routing.ControlMessage.ShardReleased;
-import dev.muster.sharding.storage.JournalActor;
 import dev.muster.sharding.transport.OutboundStreams;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -118,7 +117,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         applyOutputs(ownership.onStopped());
     }
 
-    /** A failed {@link JournalActor} is not restarted; its entity requests a new one. */
+    /** A failed child is not restarted; {@link ShardStorageActors} replaces it. */
     @Override
     public SupervisorStrategy supervisorStrategy() {
         return SupervisorStrategy.stoppingStrategy();

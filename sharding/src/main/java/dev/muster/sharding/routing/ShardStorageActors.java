@@ -4,7 +4,6 @@ import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.entity.Activation;
 import dev.muster.sharding.entity.RememberedEntitiesActor;
 import dev.muster.sharding.entity.ShardHost;
-import dev.muster.sharding.storage.JournalActor;
 import java.time.Duration;
 import org.apache.pekko.actor.AbstractActor.ActorContext;
 import org.apache.pekko.actor.ActorRef;
@@ -13,8 +12,7 @@ import org.apache.pekko.actor.TimerScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the children of a shard's owner actor, which connect the shard to the store: a journal actor for each active
- * event-sourced entity, the list of remembered entities, and the wake-up schedule. The owner actor passes the messages
+ * Manages the children of a shard's owner actor, which connect the shard to the store: the list of remembered entities and the wake-up schedule. The owner actor passes the messages
  * that it does not handle itself to {@link #tryHandle}. Not thread safe.
  */
 public final class ShardStorageActors {
@@ -57,9 +55,7 @@ public final class ShardStorageActors {
 
     /** Handles a message to the owner actor, or returns false if it is not about storage. */
     public boolean tryHandle(Object message) {
-        if (message instanceof JournalActor.Open open) {
-            context.actorOf(JournalActor.props(open));
-        } else if (message instanceof RememberedEntitiesActor.Add add) {
+        if (message instanceof RememberedEntitiesActor.Add add) {
             updateRememberedEntities(add, add.entity());
         } else if (message instanceof RememberedEntitiesActor.Erase erase) {
             updateRememberedEntities(erase, erase.entity());

@@ -3,6 +3,7 @@ package dev.muster.sharding.simulation;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.codec.PerSystemExtensionId;
+import dev.muster.sharding.journal.JournalSetup;
 import java.net.URL;
 import java.time.Duration;
 import java.util.Collections;
@@ -11,6 +12,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
@@ -75,8 +77,10 @@ final class SimulatedActorSystem implements Extension {
 
     /** Starts the plugins now, so that a new system and a reused one run the same tasks for a seed. */
     private static SimulatedActorSystem create() {
-        SimulatedActorSystem created =
-                of(ActorSystem.create("muster-simulation", CONFIG, ResourceHidingLoader.INSTANCE));
+        JournalSetup journals = new JournalSetup(
+                system -> id -> new SimulatedJournalSession(of(system).store(), id));
+        BootstrapSetup bootstrap = BootstrapSetup.create(CONFIG).withClassloader(ResourceHidingLoader.INSTANCE);
+        SimulatedActorSystem created = of(ActorSystem.create("muster-simulation", bootstrap.and(journals)));
         Persistence persistence = Persistence.get(created.system);
         persistence.journalFor("", ConfigFactory.empty());
         persistence.snapshotStoreFor("", ConfigFactory.empty());

@@ -21,7 +21,7 @@ public interface EntityStorage {
 
     /** The entity that this storage belongs to, and that receives its results. Thread safe. */
     interface Client extends RunningEntity {
-        /** Enqueues a {@link Report} in the entity's mailbox. Returns false if the mailbox is closed. */
+        /** Enqueues a {@link Report} or a {@link Continuation} in the entity's mailbox. Returns false if the mailbox is closed. */
         boolean tell(Object message);
     }
 
@@ -55,8 +55,10 @@ public interface EntityStorage {
         }
     }
 
-    /**
-     * A write that has been encoded but not started.
+    /** The next step of a read or a write. The entity's activation runs it, unless it has closed that storage since. */
+    record Continuation(EntityStorage from, Runnable step) {}
+
+    /** A write that has been encoded but not started.
      *
      * @param bytes the encoded size of the events or the state
      * @param startAction starts the write

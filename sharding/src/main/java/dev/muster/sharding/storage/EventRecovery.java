@@ -5,12 +5,12 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.codec.SnapshotSchema;
 import dev.muster.sharding.codec.SnapshotSchema.Usability;
-import dev.muster.sharding.delivery.DeliveryRecord;
 import dev.muster.sharding.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.threads.ThreadProgress;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.pekko.actor.ActorRef;
+import java.util.NoSuchElementException;
+import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,8 +25,7 @@ import org.slf4j.Logger;
  * data is lost. If no snapshot contains them, the store was damaged, and the entity starts without them. Snapshots of
  * an erased {@linkplain EntityGenerations generation} are ignored.
  *
- * <p>Not thread safe: one {@link JournalActor} at a time uses it. Only {@link #start} and {@link #end} may be called
- * from any thread.
+ * <p>Not thread safe; see {@link EventStorage}.
  */
 final class EventRecovery {
     private static final Logger LOG = OneLineLogger.of(EventRecovery.class);
@@ -39,14 +38,20 @@ final class EventRecovery {
     private final EventStorage storage;
     private final TypeStorage type;
     private final EntityStorage.Instance instance;
-    private final ActorRef ownerActor;
-    private final Runnable startTask = this::start;
-    private volatile boolean isLongReplay;
-    private volatile boolean isStopRequested;
-    private volatile boolean isEnded;
-    private final List<Candidate> candidates = new ArrayList<>();
-    private RecoveryPlan plan = RecoveryPlan.ALL_EVENTS;
+    private final Runnable restartTask;
+
+    private boolean isLongReplay;
+    private boolean isStopRequested;
+    private boolean isEnded;
     private boolean isSecondAttempt;
+    private RecoveryPlan plan = RecoveryPlan.ALL_EVENTS;
+
+    /** The replay of the current attempt, or null if it has not started. */
+    private @Nullable ReplayBuffer replay;
+
+    /** What to do once all entries have been applied. Null until the journal has finished the replay. */
+    private @Nullable Runnable afterReplay;
+
     /** The state before any event. It is captured just before the first snapshot or event is applied. */
     private @Nullable Object initialState;
 
@@ -57,144 +62,196 @@ final class EventRecovery {
      */
     private long previousGenerationEnd;
 
-    private final SnapshotInterval sinceSnapshot = new SnapshotInterval();
-    private EventCounter eventCounter;
-
-    EventRecovery(EventStorage storage, TypeStorage type, EntityStorage.Instance instance, ActorRef ownerActor) {
+    EventRecovery(EventStorage storage, EntityStorage.Instance instance) {
         this.storage = storage;
-        this.type = type;
+        this.type = storage.type();
         this.instance = instance;
-        this.ownerActor = ownerActor;
-        this.eventCounter = new EventCounter(type.snapshots().keptEvents(), 0);
+        this.restartTask = () -> storage.runLater(this::start);
     }
 
-    /** Asks the shard's owner actor to start a journal actor for this recovery. */
+    /** Starts an attempt. */
     void start() {
-        if (isEnded) { // It was canceled while it waited for another long replay.
-            type.rebuildLimiter().release(startTask);
-            return;
+        if (!isEnded) {
+            cancelReplay();
+            List<String> snapshotIds = storage.snapshots().snapshotIds();
+            storage.whenComplete(
+                    storage.openNewSession().loadSnapshots(snapshotIds),
+                    found -> runContained(() -> onSnapshotsLoaded(snapshotIds, found)),
+                    this::fail);
         }
-        ownerActor.tell(new JournalActor.Open(storage, this), ActorRef.noSender());
     }
 
     /** Marks the recovery as finished or canceled, and lets the next long replay start. */
     void end() {
         isEnded = true;
+        cancelReplay();
         if (isLongReplay) {
-            type.rebuildLimiter().release(startTask);
+            type.rebuildLimiter().release(restartTask);
         }
     }
 
-    /** Aborts the recovery if it is, or turns out to be, a long replay, because the entity must be passivated. */
+    /** Aborts the recovery if it is, or turns out to be, a long replay, because it would delay a shard hand-off. The next owner continues from the last snapshot. */
     void abortIfLongReplay() {
         isStopRequested = true;
         if (isLongReplay) {
-            storage.abortRecovery();
+            fail(new IllegalStateException("recovery was aborted because the entity is moving to another node"));
         }
     }
 
-    /**
-     * Records the snapshot from the first slot, if any. Returns whether the second slot must be read too, which is
-     * unnecessary if this snapshot can be used as is.
-     */
-    boolean onFirstSlotLoaded(@Nullable SelectedSnapshot snapshot) {
-        candidates.clear();
-        addCandidate(snapshot);
-        return isSecondAttempt || candidates.stream().noneMatch(candidate -> candidate.usability() == Usability.USABLE);
-    }
-
-    /** Records a loaded snapshot as a candidate to recover from. Ignores null. */
-    void addCandidate(@Nullable SelectedSnapshot snapshot) {
-        if (snapshot != null) {
-            candidates.add(evaluateSnapshot(snapshot));
-        }
-    }
-
-    /**
-     * Chooses the snapshot to recover from, and returns whether the replay can start now. If not, the recovery was
-     * aborted, or it is queued behind another long replay and restarts by itself.
-     */
-    boolean planAndTryStartReplay() {
-        plan = RecoveryPlan.of(candidates, isSecondAttempt);
+    private void onSnapshotsLoaded(List<String> snapshotIds, List<SelectedSnapshot> found) {
+        plan = found.isEmpty()
+                ? RecoveryPlan.ALL_EVENTS
+                : RecoveryPlan.of(evaluate(snapshotIds, found), isSecondAttempt);
         replayedTo = plan.replayAfterNr();
-        Candidate start = plan.startSnapshot();
-        eventCounter = EventCounter.restore(
-                type.snapshots().keptEvents(),
-                replayedTo,
-                start == null ? DeliveryRecord.EMPTY : start.deliveryState());
-        sinceSnapshot.reset();
         isLongReplay |= plan.unusedSnapshotsUpTo() - replayedTo >= LONG_HISTORY_EVENTS;
         if (isLongReplay && isStopRequested) {
-            storage.abortRecovery();
-            return false;
+            abortIfLongReplay();
+        } else if (!isLongReplay || type.rebuildLimiter().tryAcquire(restartTask)) {
+            storage.snapshots().startFrom(plan);
+            restoreSnapshot();
+            startReplay();
         }
-        return !isLongReplay || type.rebuildLimiter().tryAcquire(startTask);
     }
 
-    RecoveryPlan plan() {
-        return plan;
+    /** Ignores the second slot if the snapshot in the first can be used as is. */
+    private List<Candidate> evaluate(List<String> snapshotIds, List<SelectedSnapshot> found) {
+        List<Candidate> candidates = new ArrayList<>();
+        for (SelectedSnapshot snapshot : found) {
+            if (isSecondAttempt || candidates.isEmpty() || candidates.get(0).usability() != Usability.USABLE) {
+                SnapshotSlot slot = snapshot.metadata().persistenceId().equals(snapshotIds.get(0))
+                        ? SnapshotSlot.FIRST
+                        : SnapshotSlot.SECOND;
+                candidates.add(type.evaluateSnapshot(
+                        slot,
+                        snapshot,
+                        unreadable -> LOG.warn(
+                                "[{}] ignores an unreadable snapshot during recovery: [{}]",
+                                storage.entity().label(),
+                                unreadable.getMessage())));
+            }
+        }
+        return candidates;
     }
 
-    /** Returns the counts of the entries replayed since the last snapshot. */
-    SnapshotInterval sinceSnapshot() {
-        return sinceSnapshot;
-    }
-
-    EventCounter eventCounter() {
-        return eventCounter;
-    }
-
-    void restoreSnapshot(Object state) {
-        captureInitialState();
-        instance.behavior().restoreState(state);
+    private void restoreSnapshot() {
         Candidate start = plan.startSnapshot();
-        if (start != null) {
+        if (start != null && start.state() != null) {
+            captureInitialState();
+            instance.behavior().restoreState(start.state());
             instance.restoreDeliveryState(EventCounter.removeCheckpointsFrom(start.deliveryState()));
         }
     }
 
-    void replay(Envelope stored, long sequenceNr) {
+    private void startReplay() {
+        ReplayBuffer buffer = new ReplayBuffer(this::applyLater);
+        replay = buffer;
+        storage.whenComplete(
+                storage.session().replay(replayedTo + 1, buffer),
+                highest -> onReplayEnded(buffer, () -> complete(highest)),
+                cause -> onReplayEnded(buffer, () -> onReplayFailed(cause)));
+    }
+
+    private void onReplayEnded(ReplayBuffer buffer, Runnable next) {
+        if (buffer == replay) {
+            afterReplay = next;
+            runContained(() -> applyPortion(buffer));
+        }
+    }
+
+    /** Thread safe. */
+    private void applyLater(ReplayBuffer buffer) {
+        storage.runLater(() -> runContained(() -> applyPortion(buffer)));
+    }
+
+    private void applyPortion(ReplayBuffer buffer) {
+        for (PersistentRepr entry : buffer.takePortion()) {
+            if (buffer == replay
+                    && entry.payload() instanceof Envelope stored
+                    && tryContinueAfter(entry.sequenceNr() - 1)) {
+                apply(stored, entry.sequenceNr());
+            }
+        }
+        if (!buffer.isEmpty()) {
+            applyLater(buffer);
+        } else if (buffer == replay && afterReplay != null) {
+            afterReplay.run();
+        }
+    }
+
+    private void apply(Envelope stored, long sequenceNr) {
         ThreadProgress.beginInput(storage.entity());
         captureInitialState();
-        if (stored instanceof StoredEvent event) {
-            instance.behavior().replayEvent(type.protocol().decodeEvent(event.event()));
-        } else if (stored instanceof StoredDeliveryState ledger) {
-            instance.restoreDeliveryState(ledger.part());
+        try {
+            if (stored instanceof StoredEvent event) {
+                instance.behavior().replayEvent(type.protocol().decodeEvent(event.event()));
+            } else if (stored instanceof StoredDeliveryState deliveryState) {
+                instance.restoreDeliveryState(deliveryState.part());
+            }
+        } catch (Error thrown) {
+            throw new IllegalStateException("replaying event " + sequenceNr + " failed: " + thrown, thrown);
         }
         replayedTo = sequenceNr;
-        sinceSnapshot.count(stored);
-        eventCounter.add(sequenceNr, stored instanceof StoredEvent);
+        storage.snapshots().count(sequenceNr, stored);
+        storage.snapshots()
+                .saveIfDue(
+                        instance,
+                        sequenceNr,
+                        Math.max(LONG_HISTORY_EVENTS, type.snapshots().every()),
+                        0);
     }
 
-    /**
-     * Returns the current state as a snapshot if at least {@code intervalEvents} events were replayed since the last
-     * one, and otherwise null.
-     */
-    @Nullable
-    StoredState snapshotIfDue(int intervalEvents) {
-        if (!sinceSnapshot.isSnapshotDue(intervalEvents, 0)) {
-            return null;
+    private void complete(long highestSequenceNr) {
+        long lastSequenceNr = Math.max(highestSequenceNr, replayedTo);
+        if (tryContinueAfter(lastSequenceNr)) {
+            storage.onRecovered(lastSequenceNr);
+            if (previousGenerationEnd > 0 && (plan.startSnapshot() != null || plan.unusedSnapshotsUpTo() > 0)) {
+                storage.snapshots().deleteErasedGeneration(previousGenerationEnd);
+            }
+            storage.snapshots().afterRecovery(instance, lastSequenceNr, plan.startsFromCurrentSchema());
         }
-        sinceSnapshot.reset();
-        return storage.encodeSnapshot(instance);
     }
 
-    /** Returns a snapshot to save in the middle of a long replay, or null if none is due. */
-    @Nullable
-    StoredState intermediateSnapshotIfDue() {
-        return snapshotIfDue(Math.max(LONG_HISTORY_EVENTS, type.snapshots().every()));
+    /** A journal throws {@link NoSuchElementException} if the events to replay have been deleted. */
+    private void onReplayFailed(Throwable cause) {
+        if (!(cause instanceof NoSuchElementException && retryOrFailOnGap())) {
+            fail(cause);
+        }
+    }
+
+    private void cancelReplay() {
+        if (replay != null) {
+            replay.cancel();
+        }
+        replay = null;
+        afterReplay = null;
+    }
+
+    /** Runs a step unless the recovery has ended. Upcasts and {@code apply} are user code, and may throw anything. */
+    private void runContained(Runnable step) {
+        try {
+            if (!isEnded) {
+                step.run();
+            }
+        } catch (Throwable thrown) {
+            fail(thrown);
+        }
+    }
+
+    private void fail(Throwable cause) {
+        if (!isEnded) {
+            storage.report(EntityStorage.Result.FAILED, cause);
+        }
     }
 
     /**
      * Checks for a gap between the last replayed entry and {@code sequenceNr}, and resets the state if the gap is an
      * erasure. Returns false if this attempt must stop, because the recovery has started over or failed.
      */
-    boolean tryContinueAfter(long sequenceNr) {
+    private boolean tryContinueAfter(long sequenceNr) {
         if (EntityGenerations.hasGenerationEnded(replayedTo, sequenceNr)) {
             previousGenerationEnd = sequenceNr;
-            eventCounter = new EventCounter(type.snapshots().keptEvents(), sequenceNr);
             replayedTo = sequenceNr;
-            sinceSnapshot.reset();
+            storage.snapshots().startGeneration(sequenceNr);
             resetToInitialState();
             instance.getOrCreateTracker().startNewGeneration(instance.behavior().now());
         }
@@ -205,7 +262,7 @@ final class EventRecovery {
      * Handles missing events. Returns true if the recovery has started over or failed, and false if it can continue
      * without them.
      */
-    boolean retryOrFailOnGap() {
+    private boolean retryOrFailOnGap() {
         if (!isSecondAttempt) {
             isSecondAttempt = true;
             resetToInitialState();
@@ -215,21 +272,11 @@ final class EventRecovery {
         if (plan.unusedSnapshotsUpTo() <= replayedTo) {
             return false;
         }
-        storage.report(
-                EntityStorage.Result.FAILED,
-                new UnserializableMessage("events from number " + (replayedTo + 1)
-                        + " on are deleted, and the snapshot that contains them has another state schema or "
-                        + "another applyVersion; give the state the next @Wire(version = ...), and convert the "
-                        + "previous version with upcastState(...)"));
+        fail(new UnserializableMessage("events from number " + (replayedTo + 1)
+                + " on are deleted, and the snapshot that contains them has another state schema or "
+                + "another applyVersion; give the state the next @Wire(version = ...), and convert the "
+                + "previous version with upcastState(...)"));
         return true;
-    }
-
-    /**
-     * Returns the sequence number up to which snapshots belong to an erased generation and can be deleted, or 0 if
-     * there are none.
-     */
-    long obsoleteSnapshotsUpTo() {
-        return plan.startSnapshot() == null && plan.unusedSnapshotsUpTo() == 0 ? 0 : previousGenerationEnd;
     }
 
     private void resetToInitialState() {
@@ -243,15 +290,5 @@ final class EventRecovery {
         if (initialState == null) {
             initialState = instance.behavior().state();
         }
-    }
-
-    private Candidate evaluateSnapshot(SelectedSnapshot snapshot) {
-        return type.evaluateSnapshot(
-                storage.slotOf(snapshot.metadata().persistenceId()),
-                snapshot,
-                unreadable -> LOG.warn(
-                        "[{}] ignores an unreadable snapshot during recovery: [{}]",
-                        storage.label(),
-                        unreadable.getMessage()));
     }
 }

@@ -1,49 +1,45 @@
 package dev.muster.sharding.storage;
 
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.behavior.DeliveryTracker;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.journal.EntityJournals;
+import dev.muster.sharding.journal.JournalSession;
+import dev.muster.sharding.journal.RejectedWriteException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.ActorRef;
-import org.apache.pekko.actor.PoisonPill;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
- * Stores an event-sourced entity's events and periodic snapshots. It uses a {@link JournalActor}, because Pekko's
- * journal communicates only with actors. That actor replays events into the behavior before the entity becomes active;
- * from then on only the activation uses the behavior.
+ * Stores an event-sourced entity's events. {@link EventRecovery} loads them, and {@link SnapshotWriter} saves the snapshots and deletes what they replace.
+ *
+ * <p>The three classes are not thread safe. They run as part of the entity's activation: each result of the journal returns through its mailbox, as a {@link Continuation} or a {@link Report}. So an entity needs no actor, and the user's {@code apply} and upcasts run on the entity threads.
  */
 final class EventStorage implements EntityStorage {
-    private static final Logger LOG = OneLineLogger.of(EventStorage.class);
-
     private final Client entity;
     private final TypeStorage type;
-    private final ActorRef ownerActor;
-    private volatile @Nullable ActorRef journalActor;
-    private volatile boolean isClosed;
-    private volatile @Nullable EventRecovery recovery;
-    /** Set by the journal actor after replay, and counted by the activation from then on. */
-    private SnapshotInterval sinceSnapshot = new SnapshotInterval();
-    /** The slot that holds the snapshots with the current state schema. */
-    private SnapshotSlot slot = SnapshotSlot.FIRST;
-    /** Whether the other slot holds snapshots, which have another release's schema. */
-    private boolean hasForeignSnapshots;
-    /** The sequence number up to which this instance has requested the deletion of events. */
-    private long deletedUpTo;
+    private final EntityJournals journals;
+    private final SnapshotWriter snapshots = new SnapshotWriter(this);
 
-    EventStorage(Client entity, TypeStorage type, ActorRef ownerActor) {
+    /** Null until recovery starts. Each attempt to recover has its own. */
+    private @Nullable JournalSession session;
+
+    /** Null once recovery has ended. */
+    private @Nullable EventRecovery recovery;
+
+    /** The number of the last entry, including those of a write that is in progress. */
+    private long lastSequenceNr;
+
+    EventStorage(Client entity, TypeStorage type, EntityJournals journals) {
         this.entity = entity;
         this.type = type;
-        this.ownerActor = ownerActor;
-    }
-
-    Client entity() {
-        return entity;
+        this.journals = journals;
     }
 
     @Override
@@ -53,9 +49,9 @@ final class EventStorage implements EntityStorage {
 
     @Override
     public void recover(Instance instance) {
-        EventRecovery newRecovery = new EventRecovery(this, type, instance, ownerActor);
-        recovery = newRecovery;
-        newRecovery.start();
+        EventRecovery started = new EventRecovery(this, instance);
+        recovery = started;
+        started.start();
     }
 
     @Override
@@ -71,179 +67,113 @@ final class EventStorage implements EntityStorage {
         if (!changes.isEmpty()) {
             stored.add(new StoredDeliveryState(changes));
         }
-        return new EncodedWrite(bytes, () -> {
-            stored.forEach(sinceSnapshot::count);
-            tellJournalActor(new JournalActor.Write(stored));
-        });
+        return new EncodedWrite(bytes, () -> append(stored));
     }
 
     @Override
     public void afterCommit(Instance instance) {
         DeliveryTracker tracker = instance.trackerIfPresent();
-        if (!sinceSnapshot.isSnapshotDue(snapshotEvery(), tracker == null ? 0 : tracker.size())) {
-            return;
-        }
-        sinceSnapshot.reset();
-        StoredState snapshot = encodeSnapshot(instance);
-        if (snapshot != null) {
-            tellJournalActor(snapshot);
-        }
+        snapshots.saveIfDue(instance, lastSequenceNr, type.snapshots().every(), tracker == null ? 0 : tracker.size());
     }
 
     @Override
     public void abortLongRecovery() {
-        EventRecovery current = recovery;
-        if (current != null) {
-            current.abortIfLongReplay();
+        if (recovery != null) {
+            recovery.abortIfLongReplay();
         }
     }
 
+    /**
+     * Deletes the events first, because the journal does that atomically and only for the owner. From then on the entity counts as erased, and any snapshot left behind belongs to an earlier generation.
+     */
     @Override
     public void erase() {
-        tellJournalActor(JournalActor.Erase.INSTANCE);
+        long endNr = EntityGenerations.generationEnd(lastSequenceNr);
+        whenComplete(
+                session().deleteTo(endNr),
+                deleted -> reportWhenComplete(snapshots.deleteAllUpTo(endNr)),
+                cause -> report(Result.FAILED, cause));
     }
 
     @Override
     public void close() {
-        isClosed = true;
-        tellJournalActor(JournalActor.Close.INSTANCE);
         endRecovery();
-    }
-
-    /** Returns the entity's type and ID, for log messages. */
-    String label() {
-        return entity.label();
-    }
-
-    String persistenceId() {
-        return TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId());
-    }
-
-    /** Returns the ID in the snapshot store for snapshots with the current schema. */
-    String ownSnapshotId() {
-        return snapshotIdFor(slot);
-    }
-
-    /** Returns the ID in the snapshot store for snapshots with another release's schema. */
-    String foreignSnapshotId() {
-        return snapshotIdFor(slot.other());
-    }
-
-    /** Returns all of the entity's IDs in the snapshot store. An erasure deletes the snapshots under each. */
-    List<String> snapshotIds() {
-        return List.of(ownSnapshotId(), foreignSnapshotId());
-    }
-
-    String snapshotIdFor(SnapshotSlot snapshotSlot) {
-        return snapshotSlot.snapshotIdOf(type.protocol().name(), entity.entityId());
-    }
-
-    /** Returns whether snapshots go to the second slot although no other release needs the first one anymore. */
-    boolean shouldReturnToFirstSlot() {
-        return slot != SnapshotSlot.FIRST && !type.rollout().isInProgress();
-    }
-
-    /** Switches new snapshots to the first slot, which every release reads, once no other release is running. */
-    void returnToFirstSlotIfPossible() {
-        if (shouldReturnToFirstSlot()) {
-            slot = SnapshotSlot.FIRST;
-            hasForeignSnapshots = true;
+        if (session != null) {
+            session.close();
         }
     }
 
-    SnapshotSlot slotOf(String snapshotId) {
-        return snapshotId.equals(persistenceId()) ? SnapshotSlot.FIRST : SnapshotSlot.SECOND;
+    Client entity() {
+        return entity;
     }
 
-    /** Returns the marker that identifies the current state schema in a snapshot's metadata. */
-    String schemaMarker() {
-        return type.protocol().snapshotSchema().fingerprint();
+    TypeStorage type() {
+        return type;
     }
 
-    /** Encodes the state and the delivery state as a snapshot. Logs a warning and returns null if encoding fails. */
-    @Nullable
-    StoredState encodeSnapshot(Instance instance) {
-        DeliveryTracker tracker = instance.trackerIfPresent();
-        try {
-            return new StoredState(
-                    type.protocol().encodeState(instance.behavior().state()),
-                    tracker == null ? DeliveryRecord.EMPTY : tracker.snapshot());
-        } catch (Throwable unserializable) { // The accessors of a record are user code.
-            LOG.warn(
-                    "[{}] failed to encode a snapshot and continues without it: [{}]",
-                    entity.label(),
-                    unserializable.getMessage());
-            return null;
+    SnapshotWriter snapshots() {
+        return snapshots;
+    }
+
+    JournalSession session() {
+        return Objects.requireNonNull(session, "recovery has not started");
+    }
+
+    /** Replaces the session of an earlier attempt to recover, if there was one. */
+    JournalSession openNewSession() {
+        if (session != null) {
+            session.close();
         }
+        session = journals.open(TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId()));
+        return session;
     }
 
-    /** Returns the number of events between snapshots. */
-    int snapshotEvery() {
-        return type.snapshots().every();
+    boolean isRecovering() {
+        return recovery != null;
     }
 
-    /** Adopts the snapshot slot that recovery has chosen. */
-    void onRecoveryPlanned(RecoveryPlan plan) {
-        slot = plan.slot();
-        hasForeignSnapshots = plan.hasForeignSnapshots();
-    }
-
-    /** Reports to the entity that its state has been recovered. */
-    void onRecovered(SnapshotInterval replayed) {
-        sinceSnapshot = replayed;
+    void onRecovered(long highestSequenceNr) {
+        lastSequenceNr = highestSequenceNr;
         report(Result.SUCCEEDED, null);
     }
 
-    /**
-     * Returns true, once, if the snapshots with other schemas should be deleted now that one with the current schema
-     * exists. They are kept during a rollout, because the other release needs them.
-     */
-    boolean claimForeignSnapshotDeletion() {
-        boolean shouldDelete = hasForeignSnapshots && !type.rollout().isInProgress();
-        hasForeignSnapshots &= !shouldDelete;
-        return shouldDelete;
-    }
-
-    /**
-     * Returns the sequence number up to which the caller should now delete events, or 0 for none, given that a snapshot
-     * has made those up to {@code deletableTo} unnecessary. The more events are kept, the longer a journal may take to
-     * find the first of them, so they are deleted in batches of a tenth of the number kept. Nothing is deleted during a
-     * rollout, because the other release may have to rebuild its state from the events.
-     */
-    long claimEventDeletion(long deletableTo) {
-        long keptEvents = type.snapshots().keptEvents();
-        long to = EntityGenerations.adjustDeletionLimit(deletableTo);
-        if (to <= 0 || to - deletedUpTo < keptEvents / 10 || type.rollout().isInProgress()) {
-            return 0;
-        }
-        deletedUpTo = to;
-        return to;
-    }
-
-    /**
-     * Registers the journal actor that has started. Returns false if this storage is already closed, in which case the
-     * actor must stop.
-     */
-    boolean attachJournalActor(ActorRef actor) {
-        journalActor = actor;
-        return !isClosed;
-    }
-
-    /** Sends the result of a read or a write to the entity. */
+    /** Ends the recovery, if one is running, and sends the result to the entity. */
     void report(Result result, @Nullable Throwable cause) {
         endRecovery();
         entity.tell(new Report(this, result, cause));
     }
 
-    /** Aborts a recovery that would delay a shard hand-off. The next owner continues from the last snapshot. */
-    void abortRecovery() {
-        report(
-                Result.FAILED,
-                new IllegalStateException("recovery was aborted because the entity is moving to another node"));
-        ActorRef actor = journalActor;
-        if (actor != null) {
-            actor.tell(PoisonPill.getInstance(), ActorRef.noSender());
+    /** Runs a step as part of the activation, unless this storage is closed by then. Thread safe. */
+    void runLater(Runnable step) {
+        entity.tell(new Continuation(this, step));
+    }
+
+    /** Handles the outcome of an operation as part of the activation, unless this storage is closed by then. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The continuation carries the outcome.
+    <T> void whenComplete(CompletableFuture<T> operation, Consumer<T> onSuccess, Consumer<Throwable> onFailure) {
+        operation.whenComplete((result, failure) ->
+                runLater(failure == null ? () -> onSuccess.accept(result) : () -> onFailure.accept(unwrap(failure))));
+    }
+
+    private void append(List<Envelope> entries) {
+        long firstNr = lastSequenceNr + 1;
+        for (Envelope entry : entries) {
+            lastSequenceNr++;
+            snapshots.count(lastSequenceNr, entry);
         }
+        reportWhenComplete(session().append(firstNr, entries));
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The report carries the outcome.
+    private void reportWhenComplete(CompletableFuture<?> operation) {
+        operation.whenComplete((result, failure) ->
+                entity.tell(failure == null ? new Report(this, Result.SUCCEEDED, null) : toReport(unwrap(failure))));
+    }
+
+    private Report toReport(Throwable failure) {
+        return failure instanceof RejectedWriteException
+                ? new Report(this, Result.REJECTED, failure.getCause())
+                : new Report(this, Result.FAILED, failure);
     }
 
     private void endRecovery() {
@@ -254,10 +184,8 @@ final class EventStorage implements EntityStorage {
         }
     }
 
-    private void tellJournalActor(Object message) {
-        ActorRef actor = journalActor;
-        if (actor != null) {
-            actor.tell(message, ActorRef.noSender());
-        }
+    private static Throwable unwrap(Throwable failure) {
+        Throwable cause = failure.getCause();
+        return failure instanceof CompletionException && cause != null ? cause : failure;
     }
 }

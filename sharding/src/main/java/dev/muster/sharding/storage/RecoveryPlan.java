@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Determines which snapshot an entity recovers from, and which slot its new snapshots go to. That is the slot that has
  * a snapshot with the current schema, or else the one with the older snapshot, so that another release's snapshots
  * survive. After recovery, and once no other release is running, new snapshots go to the first slot, which every
- * release reads; see {@link EventStorage#returnToFirstSlotIfPossible}.
+ * release reads.
  *
  * @param startSnapshot the snapshot to start from; null to replay all events
  * @param slot the slot for new snapshots

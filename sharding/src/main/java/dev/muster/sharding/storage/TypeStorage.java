@@ -6,10 +6,10 @@ import dev.muster.sharding.codec.RolloutGuard;
 import dev.muster.sharding.codec.SnapshotSchema.Usability;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.journal.EntityJournals;
 import dev.muster.sharding.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.threads.Platform;
 import java.util.function.Consumer;
-import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
@@ -23,14 +23,10 @@ import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
  */
 public record TypeStorage(
         TypeProtocol protocol, RolloutGuard rollout, SnapshotSettings snapshots, RebuildLimiter rebuildLimiter) {
-    /**
-     * Creates the storage for one entity instance.
-     *
-     * @param ownerActor the owner actor of the entity's shard
-     */
-    public EntityStorage open(EntityStorage.Client entity, ActorRef ownerActor, ActorSystem system) {
+    /** Creates the storage for one entity instance. */
+    public EntityStorage open(EntityStorage.Client entity, ActorSystem system) {
         if (protocol.isEventSourced()) {
-            return new EventStorage(entity, this, ownerActor);
+            return new EventStorage(entity, this, EntityJournals.of(system));
         }
         return protocol.isDurable()
                 ? new StateStorage(entity, this, durableStateStore(system), Platform.of(system))

@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
@@ -51,6 +50,8 @@ public interface Platform {
     enum Real implements Platform {
         INSTANCE;
 
+        private static final CoarseTimeouts TIMEOUTS = new CoarseTimeouts();
+
         @Override
         public long nanoTime() {
             return System.nanoTime();
@@ -78,7 +79,8 @@ public interface Platform {
 
         @Override
         public <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, Duration timeout) {
-            return future.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            TIMEOUTS.add(future, timeout);
+            return future;
         }
 
         @Override

@@ -1,0 +1,41 @@
+package dev.muster.sharding.journal;
+
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.apache.pekko.persistence.SnapshotMetadata;
+
+/**
+ * One entity instance's access to its events and snapshots. A recovery calls {@link #loadSnapshots} and then {@link #replay}, once each. One of the two acquires the journal fence, which locks out the previous owner.
+ *
+ * <p>Nothing blocks, and every future completes in bounded time, on any thread.
+ */
+public interface JournalSession {
+    /** Returns the newest snapshot under each of the IDs that has one, in the order of the IDs. */
+    CompletableFuture<List<SelectedSnapshot>> loadSnapshots(List<String> snapshotIds);
+
+    /**
+     * Passes the entries from a sequence number on to a consumer, in order, and returns the highest number ever used. The consumer may throw {@link CancellationException} to end the replay early. Fails with a {@link NoSuchElementException} if some of the entries were deleted in favor of a snapshot that {@link #loadSnapshots} did not find.
+     */
+    CompletableFuture<Long> replay(long fromSequenceNr, Consumer<PersistentRepr> consumer);
+
+    /**
+     * Stores entries atomically under consecutive numbers. At most one such write is in progress. It fails with {@link RejectedWriteException} if nothing was stored and the fence is still held.
+     */
+    CompletableFuture<?> append(long firstSequenceNr, List<?> payloads);
+
+    /** Deletes the entries up to a sequence number. Later entries follow that number even if it has not been used yet. */
+    CompletableFuture<?> deleteTo(long sequenceNr);
+
+    /** Saves a snapshot, with the current time as its timestamp. */
+    CompletableFuture<?> saveSnapshot(SnapshotMetadata metadata, Object snapshot);
+
+    CompletableFuture<?> deleteSnapshots(String snapshotId, long toSequenceNr);
+
+    /** Releases the session. Operations that are in progress may still take effect. */
+    void close();
+}
