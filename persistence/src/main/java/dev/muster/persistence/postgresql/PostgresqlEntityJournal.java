@@ -24,12 +24,19 @@ final class PostgresqlEntityJournal implements EntityJournal {
 
     @Override
     public CompletableFuture<Long> acquireFence(long fromSequenceNr) {
+        return acquireFenceAndLookForSnapshots(persistenceId).thenApply(Contents::highestSequenceNr);
+    }
+
+    @Override
+    public CompletableFuture<Contents> acquireFenceAndLookForSnapshots(String otherSnapshotId) {
         return StoreContext.failIfInvalid(() -> context.database()
                         .fences()
-                        .submit(AcquireJournalFences.INSTANCE, AcquireJournalFences.Claim.of(persistenceId)))
+                        .submit(
+                                AcquireJournalFences.INSTANCE,
+                                AcquireJournalFences.Claim.of(persistenceId, otherSnapshotId)))
                 .thenApply(acquired -> {
-                    adopt(acquired);
-                    return acquired.lastNr();
+                    adopt(acquired.fence());
+                    return new Contents(acquired.fence().lastNr(), acquired.hasSnapshots());
                 });
     }
 

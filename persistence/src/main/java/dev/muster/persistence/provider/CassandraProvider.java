@@ -56,6 +56,12 @@ public final class CassandraProvider implements StoreProvider {
         return CassandraKeyspaceStore.of(system);
     }
 
+    /** Recoveries need Pekko's replay filter, because a type may have been written without the fence. */
+    @Override
+    public int maxDirectRecoveries(Config config) {
+        return 0;
+    }
+
     @Override
     public Optional<String> whyWritesAreUnfenced(Config config, String entityType) {
         return CassandraSettings.from(config).isEachWriteFenced(entityType)

@@ -9,6 +9,7 @@ import dev.muster.persistence.sqlite.SqliteStore;
 import dev.muster.persistence.store.Store;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -23,6 +24,12 @@ public final class SqliteProvider implements StoreProvider {
     @Override
     public String driverClass() {
         return "org.sqlite.JDBC";
+    }
+
+    /** Concurrent recoveries share a transaction. */
+    @Override
+    public Map<String, Object> pekkoDefaults() {
+        return Map.of("pekko.persistence.max-concurrent-recoveries", 256);
     }
 
     @Override
@@ -68,6 +75,12 @@ public final class SqliteProvider implements StoreProvider {
     @Override
     public Store storeOf(ClassicActorSystemProvider system) {
         return SqliteStore.of(system);
+    }
+
+    /** Acquiring a fence is a write, and recoveries must leave room in the queue for the others. */
+    @Override
+    public int maxDirectRecoveries(Config config) {
+        return Math.max(1, SqliteSettings.from(config).queueWrites() / 4);
     }
 
     private static Path fileOf(Config config) {

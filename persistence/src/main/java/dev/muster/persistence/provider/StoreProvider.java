@@ -51,6 +51,11 @@ public interface StoreProvider {
     /** Returns the store of an actor system, and opens it on first use. */
     Store storeOf(ClassicActorSystemProvider system);
 
+    /** Returns how many recoveries may call the store at once without the plugins' actors, or 0 if entities must use those. */
+    default int maxDirectRecoveries(Config config) {
+        return Integer.MAX_VALUE;
+    }
+
     /** Returns the cause and the remedy if the settings turn off the journal fence for an entity type. */
     default Optional<String> whyWritesAreUnfenced(Config config, String entityType) {
         return Optional.empty();

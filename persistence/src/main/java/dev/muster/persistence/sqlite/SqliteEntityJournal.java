@@ -30,6 +30,15 @@ final class SqliteEntityJournal implements EntityJournal {
     }
 
     @Override
+    public CompletableFuture<Contents> acquireFenceAndLookForSnapshots(String otherSnapshotId) {
+        record Found(EventFence fence, boolean hasSnapshots) {}
+        return file.write(db -> new Found(
+                        EventTable.acquireFence(db, persistenceId),
+                        SqliteSnapshots.existUnderEither(db, persistenceId, otherSnapshotId)))
+                .thenApply(found -> new Contents(onFenceAcquired(found.fence()), found.hasSnapshots()));
+    }
+
+    @Override
     public CompletableFuture<?> replay(
             long fromSequenceNr, long toSequenceNr, long maxEvents, Consumer<PersistentRepr> consumer) {
         EventTable.ReplayRange range =

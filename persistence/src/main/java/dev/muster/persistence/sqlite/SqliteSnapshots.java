@@ -64,6 +64,14 @@ final class SqliteSnapshots implements Snapshots {
         }
     }
 
+    static boolean existUnderEither(JournalConnection db, String snapshotId, String otherId) throws SQLException {
+        return db.queryLong(
+                        "SELECT EXISTS (SELECT 1 FROM snapshot WHERE persistence_id = ?) OR EXISTS (SELECT 1 FROM snapshot WHERE persistence_id = ?)",
+                        snapshotId,
+                        otherId)
+                == 1;
+    }
+
     private static Object[] criteriaValues(String persistenceId, SnapshotSelectionCriteria criteria) {
         return new Object[] {
             persistenceId,

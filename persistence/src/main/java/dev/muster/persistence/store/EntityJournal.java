@@ -15,11 +15,25 @@ import org.apache.pekko.persistence.PersistentRepr;
  */
 public interface EntityJournal {
     /**
+     * What a recovery has to load after it has acquired the fence.
+     *
+     * @param mayHaveSnapshots false only if the entity certainly has none
+     */
+    record Contents(long highestSequenceNr, boolean mayHaveSnapshots) {}
+
+    /**
      * Acquires the fence, which locks out every earlier writer, and returns the highest sequence number ever used.
      *
      * @param fromSequenceNr the first event that the recovery needs; a hint for finding the end of a long journal
      */
     CompletableFuture<Long> acquireFence(long fromSequenceNr);
+
+    /**
+     * Acquires the fence and, in the same call if the store can, looks for snapshots under the persistence id and one other id. A new entity then needs no further call before its first write.
+     */
+    default CompletableFuture<Contents> acquireFenceAndLookForSnapshots(String otherSnapshotId) {
+        return acquireFence(1).thenApply(highest -> new Contents(highest, true));
+    }
 
     /**
      * Passes the events in an inclusive range to a consumer, in order, after the fence has been acquired. Fails with a {@link NoSuchElementException} if some of them were deleted in favor of a newer snapshot than the caller has.

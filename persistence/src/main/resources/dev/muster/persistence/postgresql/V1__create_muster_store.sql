@@ -159,11 +159,12 @@ BEGIN
     PERFORM muster.count_write(writer_id, write_nr);
 END $$;
 
--- Acquires the fences of journals, and returns those that it acquired.
+-- Acquires the fences of journals, and returns those that it acquired, with whether the entity has snapshots under its
+-- own id or the other one.
 CREATE FUNCTION muster.fence_entities(
     writer_id bigint, write_nr bigint, writer_ids bigint[], write_counts bigint[],
-    ids bytea[], types bytea[], id_slices smallint[], owners bigint[])
-RETURNS TABLE (owner bigint, key bigint, epoch bigint, last_nr bigint)
+    ids bytea[], other_ids bytea[], types bytea[], id_slices smallint[], owners bigint[])
+RETURNS TABLE (owner bigint, key bigint, epoch bigint, last_nr bigint, has_snapshots boolean)
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off
 SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
 #variable_conflict use_column
@@ -178,14 +179,16 @@ BEGIN
         WHERE w.key IS NOT NULL FOR NO KEY UPDATE OF e SKIP LOCKED
     ), raised AS (
         UPDATE muster.entity e SET epoch = e.epoch + 1, owner = l.owner FROM locked l WHERE e.key = l.key
-        RETURNING e.owner, e.key, e.epoch, e.last_nr
+        RETURNING e.owner, e.key, e.epoch, e.last_nr, e.id
     ), created AS (
         INSERT INTO muster.entity AS e (id, type, slice, epoch, owner)
         SELECT w.id, nullif(w.type, ''), w.slice, 1, w.owner FROM wanted w WHERE w.key IS NULL ORDER BY w.id
         ON CONFLICT (id) DO NOTHING
-        RETURNING e.owner, e.key, e.epoch, e.last_nr
+        RETURNING e.owner, e.key, e.epoch, e.last_nr, e.id
     )
-    SELECT * FROM raised UNION ALL SELECT * FROM created;
+    SELECT a.owner, a.key, a.epoch, a.last_nr,
+        EXISTS (SELECT FROM muster.snapshot s WHERE s.id IN (a.id, other_ids[array_position(owners, a.owner)]) OFFSET 0)
+    FROM (SELECT * FROM raised UNION ALL SELECT * FROM created) a;
 END $$;
 
 -- Stores the writes of many entities, and returns those that it did not accept, with what the tables have instead.

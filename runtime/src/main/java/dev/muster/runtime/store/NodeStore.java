@@ -11,6 +11,7 @@ import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.persistence.store.Store;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
+import dev.muster.sharding.journal.JournalSetup;
 import java.util.Arrays;
 import java.util.List;
 import javax.sql.DataSource;
@@ -73,7 +74,10 @@ public final class NodeStore extends Setup {
 
     /** Returns the setup of an actor system that uses this store. */
     public ActorSystemSetup toSystemSetup(Config systemConfig) {
-        ActorSystemSetup setup = ActorSystemSetup.create(BootstrapSetup.create(systemConfig), this);
+        ActorSystemSetup setup = ActorSystemSetup.create(
+                BootstrapSetup.create(systemConfig),
+                this,
+                new JournalSetup(system -> StoreJournals.select(system, provider)));
         return dataSource == null ? setup : setup.withSetup(new PostgresqlSetup(dataSource));
     }
 

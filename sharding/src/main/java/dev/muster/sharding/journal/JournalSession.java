@@ -15,8 +15,8 @@ import org.apache.pekko.persistence.SnapshotMetadata;
  * <p>Nothing blocks, and every future completes in bounded time, on any thread.
  */
 public interface JournalSession {
-    /** Returns the newest snapshot under each of the IDs that has one, in the order of the IDs. */
-    CompletableFuture<List<SelectedSnapshot>> loadSnapshots(List<String> snapshotIds);
+    /** Returns the newest snapshot under each ID that has one, in this order. The first is the persistence ID. */
+    CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId);
 
     /**
      * Passes the entries from a sequence number on to a consumer, in order, and returns the highest number ever used. The consumer may throw {@link CancellationException} to end the replay early. Fails with a {@link NoSuchElementException} if some of the entries were deleted in favor of a snapshot that {@link #loadSnapshots} did not find.

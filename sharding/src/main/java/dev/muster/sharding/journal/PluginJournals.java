@@ -83,10 +83,10 @@ public final class PluginJournals implements EntityJournals {
         }
 
         @Override
-        public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(List<String> snapshotIds) {
+        public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId) {
             return limiter.run(() -> {
                 CompletableFuture<List<SelectedSnapshot>> all = CompletableFuture.completedFuture(new ArrayList<>());
-                for (String id : snapshotIds) {
+                for (String id : List.of(firstId, secondId)) {
                     all = all.thenCombine(
                             askSnapshotStore(new SnapshotProtocol.LoadSnapshot(
                                     id, SnapshotSelectionCriteria.latest(), Long.MAX_VALUE)),

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
@@ -14,10 +15,10 @@ import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 /** Connects one entity instance to the {@link SimulatedStore}. */
 record SimulatedJournalSession(SimulatedStore store, String persistenceId) implements JournalSession {
     @Override
-    public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(List<String> snapshotIds) {
+    public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId) {
         return store.read(
                 persistenceId,
-                data -> snapshotIds.stream()
+                data -> Stream.of(firstId, secondId)
                         .flatMap(id -> store.dataOf(id).latestSnapshot(Long.MAX_VALUE).stream())
                         .toList());
     }

@@ -75,7 +75,7 @@ final class EventRecovery {
             cancelReplay();
             List<String> snapshotIds = storage.snapshots().snapshotIds();
             storage.whenComplete(
-                    storage.openNewSession().loadSnapshots(snapshotIds),
+                    storage.openNewSession().loadSnapshots(snapshotIds.get(0), snapshotIds.get(1)),
                     found -> runContained(() -> onSnapshotsLoaded(snapshotIds, found)),
                     this::fail);
         }
