@@ -139,7 +139,7 @@ class PostgresqlFaultsIT {
                             .as("the errors of %s", node)
                             .filteredOn(line -> line.contains("ERROR"))
                             .anySatisfy(line -> assertThat(line)
-                                    .contains("has lost writes", "outdated replica was promoted", "restart"));
+                                    .contains("has lost writes", "outdated replica was promoted", "detected_loss"));
                     assertThat(Files.readString(node.log())).doesNotContain(primary.password());
                 }
                 assertThat(clients.acknowledged().stream().filter(id -> id >= firstIdAfterPromotion))

@@ -365,7 +365,7 @@ class ShardingTest {
     @Test
     void a_hot_entity_and_its_shard_are_reported() {
         EntityRef<Counter> hot = sharding.entity(Counter.class, "hot");
-        for (int turn = 0; turn < 3_000; turn++) {
+        for (int turn = 0; turn < 30_000; turn++) { // Far more than any other test sends to one entity.
             hot.tell(new Counter.Get());
             if (turn % 500 == 0) {
                 hot.await(new Counter.Get());
