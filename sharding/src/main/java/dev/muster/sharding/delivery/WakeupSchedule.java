@@ -44,14 +44,22 @@ public final class WakeupSchedule {
     private final Map<String, Long> activationDeadlines = new LinkedHashMap<>();
 
     /**
+     * Returns whether an entity is activated no later than the given time. That is true of an entity with a pending
+     * activation, because its stored wake-up time is already in the past.
+     */
+    boolean covers(String entityId, long wakeupMillis) {
+        Entry entry = byId.get(entityId);
+        return entry == null
+                ? wakeupMillis == NEVER
+                : entry.wakeupMillis() <= wakeupMillis || activationDeadlines.containsKey(entityId);
+    }
+
+    /**
      * Ensures that an entity is activated no later than the given time. Returns whether the schedule changed and must
-     * be stored. Nothing changes for an entity with a pending activation, because its stored wake-up time is already in
-     * the past.
+     * be stored.
      */
     boolean register(String entityId, long wakeupMillis) {
-        Entry previous = byId.get(entityId);
-        if (previous != null
-                && (previous.wakeupMillis() <= wakeupMillis || activationDeadlines.containsKey(entityId))) {
+        if (covers(entityId, wakeupMillis)) {
             return false;
         }
         putEntry(new Entry(entityId, wakeupMillis));
@@ -129,13 +137,19 @@ public final class WakeupSchedule {
 
     /**
      * Returns the number of journal writes after which to save a snapshot. It grows with the schedule, so that
-     * snapshots never cost more than the writes between them.
+     * snapshots cost a constant amount per write. It stays below the schedule's size, or a growing schedule would never
+     * reach it.
      */
     int writesBetweenSnapshots() {
-        return Math.max(MIN_WRITES_BETWEEN_SNAPSHOTS, byId.size());
+        return Math.max(MIN_WRITES_BETWEEN_SNAPSHOTS, byId.size() / 4);
     }
 
+    /** Returns the entries for a snapshot. An entity with a pending activation is due since it was activated. */
     List<Entry> allEntries() {
-        return List.copyOf(byTime);
+        return byTime.stream()
+                .map(entry -> activationDeadlines.containsKey(entry.entityId())
+                        ? new Entry(entry.entityId(), entry.wakeupMillis() - ACTIVATION_TIMEOUT_MILLIS)
+                        : entry)
+                .toList();
     }
 }

@@ -63,11 +63,19 @@ class WakeupScheduleTest {
     void a_large_schedule_is_snapshotted_less_often() {
         assertThat(schedule.writesBetweenSnapshots()).isEqualTo(1000);
 
-        for (int entity = 0; entity < 5000; entity++) {
+        for (int entity = 0; entity < 20_000; entity++) {
             schedule.register("e" + entity, 100);
         }
 
         assertThat(schedule.writesBetweenSnapshots()).isEqualTo(5000);
+    }
+
+    @Test
+    void a_snapshot_keeps_an_entity_with_a_pending_activation_due() {
+        schedule.register("a", 100);
+        schedule.takeNextDue(120);
+
+        assertThat(schedule.allEntries()).containsExactly(new Entry("a", 120));
     }
 
     @Test
