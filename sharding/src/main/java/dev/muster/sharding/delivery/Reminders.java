@@ -26,11 +26,25 @@ public final class Reminders {
     /** The delay before a failed reminder is tried again. */
     public static final Duration RETRY_DELAY = Duration.ofSeconds(30);
 
-    private final Map<String, ScheduledAttempt> byName = new HashMap<>();
-    private final TreeSet<ScheduledAttempt> byTime = new TreeSet<>(Comparator.comparingLong(ScheduledAttempt::atMillis)
-            .thenComparing(attempt -> attempt.reminder().name()));
+    private static final Comparator<ScheduledAttempt> BY_TIME = Comparator.comparingLong(ScheduledAttempt::atMillis)
+            .thenComparing(attempt -> attempt.reminder().name());
+
+    /** The earliest attempt, or null if there is none. */
+    private @Nullable ScheduledAttempt first;
+    /** All attempts. Null until there are two, because most entities have one and the index is 300 bytes. */
+    private @Nullable Index index;
 
     private record ScheduledAttempt(Reminder reminder, long atMillis) {}
+
+    private static final class Index {
+        final Map<String, ScheduledAttempt> byName = new HashMap<>();
+        final TreeSet<ScheduledAttempt> byTime = new TreeSet<>(BY_TIME);
+
+        void add(ScheduledAttempt attempt) {
+            byName.put(attempt.reminder().name(), attempt);
+            byTime.add(attempt);
+        }
+    }
 
     /** Applies a stored entry. */
     void apply(DeliveryEntry entry) {
@@ -51,31 +65,58 @@ public final class Reminders {
     private void schedule(Reminder reminder, long atMillis) {
         remove(reminder.name());
         ScheduledAttempt attempt = new ScheduledAttempt(reminder, atMillis);
-        byName.put(reminder.name(), attempt);
-        byTime.add(attempt);
+        if (index == null && first != null) {
+            index = new Index();
+            index.add(first);
+        }
+        if (index == null) {
+            first = attempt;
+        } else {
+            index.add(attempt);
+            first = index.byTime.first();
+        }
     }
 
     private void remove(String name) {
-        ScheduledAttempt previous = byName.remove(name);
-        if (previous != null) {
-            byTime.remove(previous);
+        ScheduledAttempt previous = find(name);
+        if (previous == null) {
+            return;
         }
+        if (index != null) {
+            index.byName.remove(name);
+            index.byTime.remove(previous);
+        }
+        first = index == null || index.byTime.isEmpty() ? null : index.byTime.first();
+    }
+
+    private @Nullable ScheduledAttempt find(String name) {
+        if (index != null) {
+            return index.byName.get(name);
+        }
+        return first != null && first.reminder().name().equals(name) ? first : null;
+    }
+
+    private Collection<ScheduledAttempt> attemptsByTime() {
+        if (index != null) {
+            return index.byTime;
+        }
+        return first == null ? List.of() : List.of(first);
     }
 
     /** Returns the reminder that has been due the longest, or null if none is due. */
     public @Nullable Reminder firstDue(long nowMillis) {
-        return nextAttemptMillis() > nowMillis ? null : byTime.first().reminder();
+        return first == null || first.atMillis() > nowMillis ? null : first.reminder();
     }
 
     /** Returns the time of the next attempt, or {@link Long#MAX_VALUE} if there is none. */
     public long nextAttemptMillis() {
-        return byTime.isEmpty() ? Long.MAX_VALUE : byTime.first().atMillis();
+        return first == null ? Long.MAX_VALUE : first.atMillis();
     }
 
     /** Returns the time of the next attempt of each postponed reminder. */
     Map<Reminder, Long> postponedAttemptTimes() {
         Map<Reminder, Long> postponed = new LinkedHashMap<>();
-        for (ScheduledAttempt attempt : byTime) {
+        for (ScheduledAttempt attempt : attemptsByTime()) {
             if (attempt.atMillis() != attempt.reminder().dueMillis()) {
                 postponed.put(attempt.reminder(), attempt.atMillis());
             }
@@ -85,22 +126,22 @@ public final class Reminders {
 
     /** Returns whether the reminder exists and has not been replaced. */
     public boolean contains(Reminder reminder) {
-        ScheduledAttempt attempt = byName.get(reminder.name());
+        ScheduledAttempt attempt = find(reminder.name());
         return attempt != null && attempt.reminder().equals(reminder);
     }
 
     /** Returns whether a reminder with this name exists. */
     public boolean contains(String name) {
-        return byName.containsKey(name);
+        return find(name) != null;
     }
 
     /** Returns all reminders, ordered by their next attempt. */
     public Collection<Reminder> all() {
-        return byTime.stream().map(ScheduledAttempt::reminder).toList();
+        return attemptsByTime().stream().map(ScheduledAttempt::reminder).toList();
     }
 
     public int size() {
-        return byName.size();
+        return attemptsByTime().size();
     }
 
     /** Returns how many reminders there would be after a write with these entries. */
