@@ -135,7 +135,8 @@ public final class CassandraServer implements AutoCloseable {
         return endpoint.host() + ":" + endpoint.port();
     }
 
-    ProcessHandle process() {
+    /** Returns the server's process. */
+    public ProcessHandle process() {
         return process.toHandle();
     }
 

@@ -10,6 +10,7 @@ import dev.muster.benchmarks.hot.HotValueBenchmark;
 import dev.muster.benchmarks.journal.CassandraJournalBenchmark;
 import dev.muster.benchmarks.journal.HistoryReadBenchmark;
 import dev.muster.benchmarks.kit.KitBenchmark;
+import dev.muster.benchmarks.lifecycle.LifecycleBenchmark;
 import dev.muster.benchmarks.local.LocalMessagingBenchmark;
 import dev.muster.benchmarks.locks.LockBenchmark;
 import dev.muster.benchmarks.measure.BenchOptions;
@@ -55,6 +56,10 @@ public final class Bench {
             new Case("local", "messages to entities within one JVM", LocalMessagingBenchmark::run),
             new Case("remote", "messages to entities in another JVM", RemoteMessagingBenchmark::run),
             new Case("activation", "entity activation rate and cold-start time", ActivationBenchmark::run),
+            new Case(
+                    "lifecycle",
+                    "cost of creating, writing, passivating and recovering stored entities",
+                    LifecycleBenchmark::run),
             new Case("handoff", "message loss and delay during planned shard hand-offs", HandOffBenchmark::run),
             new Case("failover", "time until entities reply again after a node failure", FailoverBenchmark::run),
             new Case("restart", "request latency while nodes are killed, leave or start", RestartBenchmark::run),

@@ -10,7 +10,7 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.cluster.Cluster;
 
 /** Starts and stops a stock Pekko Cluster node, configured as Pekko's documentation recommends for production. */
-final class StockPekkoNode {
+public final class StockPekkoNode {
     /** The only settings that differ from Pekko's defaults, apart from addresses, shard count and passivation. */
     private static final String SETTINGS = """
             pekko.actor.provider = cluster
@@ -42,7 +42,12 @@ final class StockPekkoNode {
 
     /** Starts a node and waits until it is Up. */
     static ActorSystem start(BenchNodeConfig nodeConfig) {
-        ActorSystem system = ActorSystem.create("bench", config(nodeConfig));
+        return start(nodeConfig, ConfigFactory.empty());
+    }
+
+    /** Starts a node with additional settings and waits until it is Up. */
+    public static ActorSystem start(BenchNodeConfig nodeConfig, Config additional) {
+        ActorSystem system = ActorSystem.create("bench", additional.withFallback(config(nodeConfig)));
         CountDownLatch up = new CountDownLatch(1);
         Cluster.get(system).registerOnMemberUp(up::countDown);
         await(up, JOIN_TIMEOUT_SECONDS, "did not reach Up");
@@ -50,7 +55,7 @@ final class StockPekkoNode {
     }
 
     /** Leaves the cluster through coordinated shutdown, as in a rolling restart. */
-    static void leave(ActorSystem system) {
+    public static void leave(ActorSystem system) {
         CountDownLatch terminated = new CountDownLatch(1);
         CoordinatedShutdown.get(system)
                 .runAll(CoordinatedShutdown.clusterLeavingReason())

@@ -41,6 +41,7 @@ public final class BenchOptions {
             "cores",
             "rate",
             "shards",
+            "stores",
             "before",
             "results");
     private static final String QUICK = "--quick";
