@@ -19,6 +19,12 @@
 
   <dependencyManagement>
     <dependencies>
+      <!-- DBOS uses Jackson 3.2, which needs newer annotations than Muster's Jackson 2 does. -->
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-annotations</artifactId>
+        <version>2.22</version>
+      </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-bom</artifactId>
@@ -64,6 +70,12 @@
       <artifactId>HikariCP</artifactId>
       <version>7.1.0</version>
     </dependency>
+    <!-- A baseline for ./muster bench workflows. -->
+    <dependency>
+      <groupId>dev.dbos</groupId>
+      <artifactId>transact</artifactId>
+      <version>1.1.0-m6</version>
+    </dependency>
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-cassandra-server</artifactId>
@@ -107,6 +119,12 @@
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-tracing-bridge-otel</artifactId>
+    </dependency>
+    <!-- A baseline for ./muster bench workflows. This build shades gRPC and Guava, which Muster's build bans. -->
+    <dependency>
+      <groupId>io.temporal</groupId>
+      <artifactId>temporal-shaded</artifactId>
+      <version>1.38.0</version>
     </dependency>
     <!-- Declared directly, because the baseline below would otherwise include it without its network library. -->
     <dependency>

@@ -29,6 +29,7 @@ import dev.muster.benchmarks.report.ReportWriter;
 import dev.muster.benchmarks.restart.RestartBenchmark;
 import dev.muster.benchmarks.startup.StartupBenchmark;
 import dev.muster.benchmarks.store.SqliteStoreBenchmark;
+import dev.muster.benchmarks.workflows.WorkflowBenchmark;
 import dev.muster.postgresql.PostgresqlServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -52,6 +53,8 @@ public final class Bench {
             "postgresql",
             "event writes on PostgreSQL compared with one unfenced INSERT per commit",
             PostgresqlStoreBenchmark::run);
+    private static final Case WORKFLOWS =
+            new Case("workflows", "workflows on PostgreSQL compared with DBOS and Temporal", WorkflowBenchmark::run);
     private static final List<Case> CASES = List.of(
             new Case("local", "messages to entities within one JVM", LocalMessagingBenchmark::run),
             new Case("remote", "messages to entities in another JVM", RemoteMessagingBenchmark::run),
@@ -80,6 +83,7 @@ public final class Bench {
                     "event writes and recovery on SQLite, followed by the postgresql case",
                     SqliteStoreBenchmark::run),
             POSTGRESQL,
+            WORKFLOWS,
             new Case("delivery", "cost of exactly-once transfers between entities", DeliveryBenchmark::run),
             new Case("kit", "seeds that ApplicationKit explores per second", KitBenchmark::run),
             new Case("observation", "overhead of metrics and tracing per ask", ObservationBenchmark::run),
@@ -133,7 +137,7 @@ public final class Bench {
 
     /**
      * Adds the {@code postgresql} case to {@code store}, unless an option selects a part of the SQLite measurement.
-     * Leaves it out of {@code store} and {@code all} on a machine without PostgreSQL.
+     * On a machine without PostgreSQL, leaves the cases that need it out of {@code store} and {@code all}.
      */
     private static List<Case> withPostgresqlIfApplicable(String name, List<Case> chosen, BenchOptions options) {
         List<Case> cases = new ArrayList<>(chosen);
@@ -144,8 +148,12 @@ public final class Bench {
         if (cases.size() > 1) {
             Optional<String> unavailable = PostgresqlServer.unavailableReason();
             if (unavailable.isPresent()) {
-                System.err.println("muster bench: skipping the postgresql case: " + unavailable.get());
-                cases.remove(POSTGRESQL);
+                for (Case skipped : List.of(POSTGRESQL, WORKFLOWS)) {
+                    if (cases.remove(skipped)) {
+                        System.err.println(
+                                "muster bench: skipping the " + skipped.name() + " case: " + unavailable.get());
+                    }
+                }
             }
         }
         return cases;

@@ -35,6 +35,7 @@ public final class BenchOptions {
             "subjects",
             "seconds",
             "seeds",
+            "steps",
             "settle",
             "nodes",
             "warm-ups",
