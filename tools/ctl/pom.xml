@@ -108,12 +108,12 @@
         </dependency>
         <dependency>
           <groupId>dev.muster</groupId>
-          <artifactId>muster-postgresql-server</artifactId>
+          <artifactId>muster-multi-jvm-testkit</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>dev.muster</groupId>
-          <artifactId>muster-multi-jvm-testkit</artifactId>
+          <artifactId>muster-postgresql-server</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>
