@@ -16,7 +16,6 @@ import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -56,7 +55,9 @@ final class StoreJournals implements EntityJournals {
         Config config = system.settings().config();
         Config plugins = config.getConfig(settingsOf(provider));
         boolean isCustomized = plugins.hasPath("journal.event-adapter-bindings")
-                || plugins.hasPath("snapshot.snapshot-is-optional")
+                || plugins.getConfig("snapshot")
+                        .withFallback(config.getConfig("pekko.persistence.snapshot-store-plugin-fallback"))
+                        .getBoolean("snapshot-is-optional")
                 || Stream.of("journal.class", "snapshot.class")
                         .anyMatch(key -> !plugins.getString(key).startsWith("dev.muster.persistence."));
         return isCustomized || provider.maxDirectRecoveries(config) == 0
@@ -75,15 +76,31 @@ final class StoreJournals implements EntityJournals {
 
     /** A zero timeout means that the store limits its calls itself. */
     private <T> CompletableFuture<T> limit(CompletableFuture<T> call, Duration timeout) {
-        return timeout.isZero() ? call : platform.orTimeout(call.copy(), timeout);
+        return timeout.isZero()
+                ? call
+                : platform.orTimeout(call.copy(), timeout)
+                        .exceptionallyCompose(
+                                failure -> failWithReason(failure, timeout, "circuit-breaker.call-timeout"));
     }
 
     /** Fails a replay that has not delivered an entry for a whole timeout. */
-    private CompletableFuture<?> limitSilence(CompletableFuture<?> replay, AtomicBoolean hasProgressed) {
-        return limit(replay.thenApply(done -> true), replayTimeout)
-                .exceptionallyCompose(failure -> failure instanceof TimeoutException && hasProgressed.getAndSet(false)
-                        ? limitSilence(replay, hasProgressed).thenApply(done -> true)
-                        : CompletableFuture.failedFuture(failure));
+    private <T> CompletableFuture<T> limitSilence(CompletableFuture<T> replay, AtomicBoolean hasProgressed) {
+        return replayTimeout.isZero()
+                ? replay
+                : platform.orTimeout(replay.copy(), replayTimeout)
+                        .exceptionallyCompose(
+                                failure -> failure instanceof TimeoutException && hasProgressed.getAndSet(false)
+                                        ? limitSilence(replay, hasProgressed)
+                                        : failWithReason(failure, replayTimeout, "recovery-event-timeout"));
+    }
+
+    /** Adds a message to an expired timeout. The store's own failures arrive wrapped, so they are never taken for one. */
+    private static <T> CompletableFuture<T> failWithReason(Throwable failure, Duration timeout, String setting) {
+        return CompletableFuture.failedFuture(
+                failure instanceof TimeoutException
+                        ? new TimeoutException(
+                                "the store has not responded for " + timeout.toMillis() + " ms (" + setting + ")")
+                        : failure);
     }
 
     private final class Session implements JournalSession {
@@ -94,6 +111,7 @@ final class StoreJournals implements EntityJournals {
         /** The highest sequence number when the fence was acquired. */
         private volatile long fencedAtNr;
 
+        private final CompletableFuture<Boolean> recoveryEnded = new CompletableFuture<>();
         private volatile boolean isClosed;
 
         Session(String persistenceId) {
@@ -101,34 +119,38 @@ final class StoreJournals implements EntityJournals {
             this.journal = store.open(persistenceId);
         }
 
-        /** A session that was closed while it waited must not take the fence from the entity's next owner. */
         @Override
         public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId) {
-            return limiter.run(() -> isClosed
-                    ? CompletableFuture.failedFuture(new CancellationException("the journal session is closed"))
-                    : limit(store.acquireFence(journal, persistenceId, secondId), journalTimeout)
+            return limiter.start(
+                    () -> limit(store.acquireFence(journal, persistenceId, secondId), journalTimeout)
                             .thenCompose(contents -> {
                                 fencedAtNr = contents.highestSequenceNr();
-                                return contents.mayHaveSnapshots()
-                                        ? loadBoth(firstId, secondId)
-                                        : CompletableFuture.completedFuture(List.of());
-                            }));
+                                if (contents.mayHaveSnapshots()) {
+                                    return loadBoth(firstId, secondId);
+                                }
+                                if (contents.highestSequenceNr() == 0) { // A new entity has nothing more to read.
+                                    recoveryEnded.complete(true);
+                                }
+                                return CompletableFuture.completedFuture(List.of());
+                            }),
+                    recoveryEnded);
         }
 
         @Override
-        public CompletableFuture<Long> replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
+        public CompletableFuture<Long> replay(
+                long fromSequenceNr, Consumer<PersistentRepr> consumer, CompletableFuture<?> applied) {
             long highest = fencedAtNr;
             if (fromSequenceNr > highest) {
+                recoveryEnded.complete(true);
                 return CompletableFuture.completedFuture(highest);
             }
             AtomicBoolean hasProgressed = new AtomicBoolean();
-            return limiter.run(() -> limitSilence(
-                            journal.replay(fromSequenceNr, highest, Long.MAX_VALUE, entry -> {
-                                hasProgressed.lazySet(true);
-                                consumer.accept(entry);
-                            }),
-                            hasProgressed)
-                    .thenApply(replayed -> highest));
+            CompletableFuture<?> replay = journal.replay(fromSequenceNr, highest, Long.MAX_VALUE, entry -> {
+                hasProgressed.lazySet(true);
+                consumer.accept(entry);
+            });
+            return RecoveryLimiter.endAfter(
+                    limitSilence(replay, hasProgressed).thenApply(replayed -> highest), applied, recoveryEnded);
         }
 
         @Override
@@ -168,6 +190,7 @@ final class StoreJournals implements EntityJournals {
             if (!isClosed) {
                 isClosed = true;
                 store.onClosed();
+                recoveryEnded.complete(true);
             }
         }
 

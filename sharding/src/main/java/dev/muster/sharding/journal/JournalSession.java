@@ -10,7 +10,7 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 
 /**
- * One entity instance's access to its events and snapshots. A recovery calls {@link #loadSnapshots} and then {@link #replay}, once each. One of the two acquires the journal fence, which locks out the previous owner.
+ * One entity instance's access to its events and snapshots. A recovery calls {@link #loadSnapshots} and then {@link #replay}, once each. One of the two acquires the journal fence, which locks out the previous owner. The recovery counts toward the limit on concurrent recoveries until its replay has ended or the session is closed.
  *
  * <p>Nothing blocks, and every future completes in bounded time, on any thread.
  */
@@ -21,7 +21,13 @@ public interface JournalSession {
     /**
      * Passes the entries from a sequence number on to a consumer, in order, and returns the highest number ever used. The consumer may throw {@link CancellationException} to end the replay early. Fails with a {@link NoSuchElementException} if some of the entries were deleted in favor of a snapshot that {@link #loadSnapshots} did not find.
      */
-    CompletableFuture<Long> replay(long fromSequenceNr, Consumer<PersistentRepr> consumer);
+    default CompletableFuture<Long> replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
+        return replay(fromSequenceNr, consumer, CompletableFuture.completedFuture(true));
+    }
+
+    /** Replays to a consumer that buffers the entries. The recovery counts as in progress until {@code applied} completes. */
+    CompletableFuture<Long> replay(
+            long fromSequenceNr, Consumer<PersistentRepr> consumer, CompletableFuture<?> applied);
 
     /**
      * Stores entries atomically under consecutive numbers. At most one such write is in progress. It fails with {@link RejectedWriteException} if nothing was stored and the fence is still held.
@@ -36,6 +42,6 @@ public interface JournalSession {
 
     CompletableFuture<?> deleteSnapshots(String snapshotId, long toSequenceNr);
 
-    /** Releases the session. Operations that are in progress may still take effect. */
+    /** Releases the session. Operations that are in progress may still take effect. Idempotent. */
     void close();
 }

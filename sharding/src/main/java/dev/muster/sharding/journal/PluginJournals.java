@@ -1,12 +1,15 @@
 package dev.muster.sharding.journal;
 
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.log.OneLineLogger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.PoisonPill;
@@ -21,9 +24,13 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 import org.apache.pekko.persistence.SnapshotProtocol;
 import org.apache.pekko.persistence.SnapshotSelectionCriteria;
+import org.slf4j.Logger;
+import scala.jdk.javaapi.OptionConverters;
 
 /** Reaches the store through the actor system's default journal and snapshot plugins. */
 public final class PluginJournals implements EntityJournals {
+    private static final Logger LOG = OneLineLogger.of(PluginJournals.class);
+
     /** Ends a wait only if a plugin never answers. Its circuit breaker normally fails the call much earlier. */
     private static final Duration REPLY_TIMEOUT = Duration.ofMinutes(5);
 
@@ -31,6 +38,7 @@ public final class PluginJournals implements EntityJournals {
     private final ActorRef journal;
     private final ActorRef snapshotStore;
     private final Duration replayTimeout;
+    private final boolean isSnapshotOptional;
     private final RecoveryLimiter limiter;
 
     public PluginJournals(ExtendedActorSystem system) {
@@ -40,6 +48,7 @@ public final class PluginJournals implements EntityJournals {
         this.snapshotStore = persistence.snapshotStoreFor("", ConfigFactory.empty());
         this.replayTimeout =
                 persistence.journalConfigFor("", ConfigFactory.empty()).getDuration("recovery-event-timeout");
+        this.isSnapshotOptional = persistence.configFor(snapshotStore).getBoolean("snapshot-is-optional");
         this.limiter = new RecoveryLimiter(system, Integer.MAX_VALUE);
     }
 
@@ -49,6 +58,23 @@ public final class PluginJournals implements EntityJournals {
         ActorRef actor =
                 system.systemActorOf(JournalClientActor.props(journal, replayTimeout), "muster-journal-" + writer);
         return new Session(persistenceId, writer, actor);
+    }
+
+    /** Pekko implements {@code snapshot-is-optional} in its persistent actor, so a plugin still reports the failure. */
+    private CompletableFuture<Optional<SelectedSnapshot>> loadSnapshot(String snapshotId) {
+        return askSnapshotStore(new SnapshotProtocol.LoadSnapshot(
+                        snapshotId, SnapshotSelectionCriteria.latest(), Long.MAX_VALUE))
+                .thenApply(reply -> OptionConverters.toJava(((SnapshotProtocol.LoadSnapshotResult) reply).snapshot()))
+                .exceptionallyCompose(failure -> {
+                    if (!isSnapshotOptional) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    LOG.warn(
+                            "Failed to load the snapshot of [{}]; recovering without it, because snapshot-is-optional is on: [{}]",
+                            snapshotId,
+                            String.valueOf(failure.getCause()));
+                    return CompletableFuture.completedFuture(Optional.empty());
+                });
     }
 
     private CompletableFuture<Object> askSnapshotStore(Object request) {
@@ -74,6 +100,7 @@ public final class PluginJournals implements EntityJournals {
         private final String persistenceId;
         private final long writer;
         private final ActorRef actor;
+        private final CompletableFuture<Boolean> recoveryEnded = new CompletableFuture<>();
         private boolean isClosed;
 
         Session(String persistenceId, long writer, ActorRef actor) {
@@ -84,27 +111,23 @@ public final class PluginJournals implements EntityJournals {
 
         @Override
         public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId) {
-            return limiter.run(() -> {
-                CompletableFuture<List<SelectedSnapshot>> all = CompletableFuture.completedFuture(new ArrayList<>());
-                for (String id : List.of(firstId, secondId)) {
-                    all = all.thenCombine(
-                            askSnapshotStore(new SnapshotProtocol.LoadSnapshot(
-                                    id, SnapshotSelectionCriteria.latest(), Long.MAX_VALUE)),
-                            (found, reply) -> {
-                                ((SnapshotProtocol.LoadSnapshotResult) reply)
-                                        .snapshot()
-                                        .foreach(found::add);
-                                return found;
-                            });
-                }
-                return all;
-            });
+            return limiter.start(
+                    () -> loadSnapshot(firstId)
+                            .thenCombine(
+                                    loadSnapshot(secondId),
+                                    (first, second) -> Stream.concat(first.stream(), second.stream())
+                                            .toList()),
+                    recoveryEnded);
         }
 
         @Override
-        public CompletableFuture<Long> replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
-            return limiter.run(() -> send(
-                    new JournalClientActor.Replay(persistenceId, fromSequenceNr, consumer, new CompletableFuture<>())));
+        public CompletableFuture<Long> replay(
+                long fromSequenceNr, Consumer<PersistentRepr> consumer, CompletableFuture<?> applied) {
+            return RecoveryLimiter.endAfter(
+                    send(new JournalClientActor.Replay(
+                            persistenceId, fromSequenceNr, consumer, new CompletableFuture<>())),
+                    applied,
+                    recoveryEnded);
         }
 
         @Override
@@ -139,11 +162,14 @@ public final class PluginJournals implements EntityJournals {
 
         @Override
         public synchronized void close() {
-            isClosed = true;
-            actor.tell(PoisonPill.getInstance(), ActorRef.noSender());
+            if (!isClosed) {
+                isClosed = true;
+                actor.tell(PoisonPill.getInstance(), ActorRef.noSender());
+                recoveryEnded.complete(true);
+            }
         }
 
-        /** A command either precedes the actor's stop, which then fails it, or is not sent. Otherwise it would keep its permit. */
+        /** A command either precedes the actor's stop, which then fails it, or is not sent. Otherwise it would never complete. */
         private synchronized CompletableFuture<Long> send(JournalClientActor.Command command) {
             if (isClosed) {
                 return CompletableFuture.failedFuture(new CancellationException("the journal session is closed"));

@@ -24,7 +24,8 @@ record SimulatedJournalSession(SimulatedStore store, String persistenceId) imple
     }
 
     @Override
-    public CompletableFuture<Long> replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
+    public CompletableFuture<Long> replay(
+            long fromSequenceNr, Consumer<PersistentRepr> consumer, CompletableFuture<?> applied) {
         record Read(List<StoredData.JournalEntry> entries, long highestSequenceNr) {}
         return store.read(
                         persistenceId,

@@ -71,14 +71,14 @@ final class EventRecovery {
 
     /** Starts an attempt. */
     void start() {
-        if (!isEnded) {
+        runContained(() -> {
             cancelReplay();
             List<String> snapshotIds = storage.snapshots().snapshotIds();
             storage.whenComplete(
                     storage.openNewSession().loadSnapshots(snapshotIds.get(0), snapshotIds.get(1)),
                     found -> runContained(() -> onSnapshotsLoaded(snapshotIds, found)),
                     this::fail);
-        }
+        });
     }
 
     /** Marks the recovery as finished or canceled, and lets the next long replay start. */
@@ -110,6 +110,8 @@ final class EventRecovery {
             storage.snapshots().startFrom(plan);
             restoreSnapshot();
             startReplay();
+        } else {
+            storage.session().close(); // Other entities may recover while this one waits for its turn.
         }
     }
 
@@ -146,7 +148,7 @@ final class EventRecovery {
         ReplayBuffer buffer = new ReplayBuffer(this::applyLater);
         replay = buffer;
         storage.whenComplete(
-                storage.session().replay(replayedTo + 1, buffer),
+                storage.session().replay(replayedTo + 1, buffer, buffer.whenCanceled()),
                 highest -> onReplayEnded(buffer, () -> complete(highest)),
                 cause -> onReplayEnded(buffer, () -> onReplayFailed(cause)));
     }

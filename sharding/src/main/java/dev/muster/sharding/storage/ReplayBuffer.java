@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.pekko.persistence.PersistentRepr;
 
@@ -15,8 +16,8 @@ final class ReplayBuffer implements Consumer<PersistentRepr> {
 
     private final Queue<PersistentRepr> entries = new ArrayDeque<>(4);
     private final Consumer<ReplayBuffer> onPortionReady;
+    private final CompletableFuture<Boolean> canceled = new CompletableFuture<>();
     private boolean isDrainRequested;
-    private boolean isCanceled;
 
     /**
      * Creates a buffer.
@@ -30,7 +31,7 @@ final class ReplayBuffer implements Consumer<PersistentRepr> {
     @Override
     public void accept(PersistentRepr entry) {
         synchronized (this) {
-            if (isCanceled) {
+            if (canceled.isDone()) {
                 throw new CancellationException("the recovery has ended");
             }
             entries.add(entry);
@@ -56,9 +57,14 @@ final class ReplayBuffer implements Consumer<PersistentRepr> {
         return entries.isEmpty();
     }
 
+    /** Completes when the buffer is no longer needed, whether or not its entries were applied. */
+    CompletableFuture<?> whenCanceled() {
+        return canceled;
+    }
+
     /** Drops the entries, and makes the journal stop reading. */
     synchronized void cancel() {
-        isCanceled = true;
+        canceled.complete(true);
         entries.clear();
     }
 }

@@ -28,8 +28,11 @@ final class SnapshotWriter {
     /** Whether the other slot holds snapshots, which have another release's schema. */
     private boolean hasForeignSnapshots;
 
-    /** The sequence number of the last snapshot that this instance has tried to save. */
-    private long lastSnapshotNr;
+    /** The last snapshot that this instance has tried to save, since the current attempt to recover began. */
+    private @Nullable SnapshotMetadata lastSnapshot;
+
+    /** Deletes what that snapshot replaces. Null unless it was saved during the recovery that is still running. */
+    private @Nullable Runnable deferredDeletion;
 
     /** The sequence number up to which this instance has requested the deletion of events. */
     private long deletedUpTo;
@@ -50,6 +53,8 @@ final class SnapshotWriter {
         hasForeignSnapshots = plan.hasForeignSnapshots();
         eventCounter = EventCounter.restore(
                 keptEvents(), plan.replayAfterNr(), start == null ? DeliveryRecord.EMPTY : start.deliveryState());
+        lastSnapshot = null;
+        deferredDeletion = null;
         sinceSnapshot.reset();
     }
 
@@ -78,6 +83,11 @@ final class SnapshotWriter {
         if (isFromCurrentSchema && !isChangingSlot) {
             deleteForeignSnapshots();
         }
+        Runnable deletion = deferredDeletion;
+        deferredDeletion = null;
+        if (deletion != null) {
+            deletion.run();
+        }
     }
 
     /** Saves the instance's state under a sequence number if {@link SnapshotInterval#isSnapshotDue} says so. */
@@ -95,14 +105,13 @@ final class SnapshotWriter {
             slot = SnapshotSlot.FIRST;
             hasForeignSnapshots = true;
         }
-        lastSnapshotNr = sequenceNr;
         long deletableTo = counter().deletableUpTo();
-        SnapshotSlot target = slot;
-        SnapshotMetadata metadata = new SnapshotMetadata(idOf(target), sequenceNr, 0)
+        SnapshotMetadata metadata = new SnapshotMetadata(idOf(slot), sequenceNr, 0)
                 .withMetadata(storage.type().protocol().snapshotSchema().fingerprint());
+        lastSnapshot = metadata;
         storage.whenComplete(
                 storage.session().saveSnapshot(metadata, snapshot),
-                saved -> deleteDataBefore(target, sequenceNr, deletableTo),
+                saved -> onSaved(metadata, deletableTo),
                 cause -> LOG.warn(
                         "[{}] failed to save a snapshot and continues without it: [{}]", label(), cause.toString()));
     }
@@ -134,14 +143,22 @@ final class SnapshotWriter {
         }
     }
 
-    private void deleteDataBefore(SnapshotSlot savedSlot, long sequenceNr, long deletableTo) {
-        logFailedDeletion(storage.session().deleteSnapshots(idOf(savedSlot), sequenceNr - 1));
-        // A recovery may still turn out to need the other slot.
-        if (sequenceNr < lastSnapshotNr || storage.isRecovering()) {
+    private void onSaved(SnapshotMetadata saved, long deletableTo) {
+        logFailedDeletion(storage.session().deleteSnapshots(saved.persistenceId(), saved.sequenceNr() - 1));
+        if (!storage.isRecovering()) {
+            deleteDataReplacedBy(saved, deletableTo);
+        } else if (saved.equals(lastSnapshot)) { // The recovery may still turn out to need the other slot.
+            deferredDeletion = () -> deleteDataReplacedBy(saved, deletableTo);
+        }
+    }
+
+    /** Does nothing for a superseded snapshot, because the slots may have changed their roles since. */
+    private void deleteDataReplacedBy(SnapshotMetadata saved, long deletableTo) {
+        if (!saved.equals(lastSnapshot)) {
             return;
         }
         deleteForeignSnapshots();
-        if (savedSlot == SnapshotSlot.FIRST) {
+        if (slot == SnapshotSlot.FIRST) {
             deleteEventsIfDue(deletableTo);
         }
     }

@@ -1,0 +1,175 @@
+package dev.muster.runtime.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.muster.runtime.NodeSettings;
+import dev.muster.sharding.journal.EntityJournals;
+import dev.muster.sharding.journal.JournalSession;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.persistence.SnapshotMetadata;
+import org.apache.pekko.persistence.journal.EventAdapter;
+import org.apache.pekko.persistence.journal.EventSeq;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the journal sessions that a node's setup selects on SQLite. */
+class StoreJournalsTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    @TempDir
+    private Path data;
+
+    private ActorSystem system;
+
+    public static final class MarkingAdapter implements EventAdapter {
+        @Override
+        public String manifest(Object event) {
+            return "";
+        }
+
+        @Override
+        public Object toJournal(Object event) {
+            return event + " written";
+        }
+
+        @Override
+        public EventSeq fromJournal(Object event, String manifest) {
+            return EventSeq.single(event + " read");
+        }
+    }
+
+    @AfterEach
+    void stop() {
+        system.terminate();
+        assertThat(system.getWhenTerminated()).succeedsWithin(PATIENCE);
+    }
+
+    @Test
+    void a_configured_event_adapter_is_applied() {
+        start("""
+                muster.persistence.sqlite.journal {
+                  event-adapters.marking = "%s"
+                  event-adapter-bindings { "java.lang.String" = marking }
+                }""".formatted(MarkingAdapter.class.getName()));
+        storeEvent("a");
+        List<Object> replayed = new CopyOnWriteArrayList<>();
+
+        loaded("a").replay(1, entry -> replayed.add(entry.payload())).join();
+
+        assertThat(replayed).containsExactly("event written read");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"muster.persistence.sqlite.snapshot", "pekko.persistence.snapshot-store-plugin-fallback"})
+    void an_optional_snapshot_that_cannot_be_loaded_is_ignored(String section) throws SQLException {
+        start(section + ".snapshot-is-optional = on");
+        loaded("a").saveSnapshot(new SnapshotMetadata("a", 1, 0), "state").join();
+        try (Connection file = connect();
+                Statement statement = file.createStatement()) {
+            assertThat(statement.executeUpdate("UPDATE snapshot SET serializer_id = 987654"))
+                    .isOne();
+        }
+
+        assertThat(open("a").loadSnapshots("a", "a2")).succeedsWithin(PATIENCE).isEqualTo(List.of());
+    }
+
+    /** Optional snapshots select the plugins, so this covers both kinds of session. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_recovery_keeps_its_permit_until_its_events_are_applied(boolean usesPlugins) {
+        start("pekko.persistence.max-concurrent-recoveries = 1\n"
+                + "muster.persistence.sqlite.snapshot.snapshot-is-optional = " + usesPlugins);
+        storeEvent("a");
+        JournalSession first = loaded("a");
+        CompletableFuture<Boolean> applied = new CompletableFuture<>();
+
+        CompletableFuture<?> second = open("b").loadSnapshots("b", "b2");
+        first.replay(1, entry -> {}, applied).join();
+        first.append(2, List.of("a round trip to the store")).join();
+
+        assertThat(second).isNotDone();
+        applied.complete(true);
+        assertThat(second).succeedsWithin(PATIENCE);
+    }
+
+    @Test
+    void a_session_that_is_closed_while_it_waits_leaves_the_fence_to_the_owner() {
+        start("pekko.persistence.max-concurrent-recoveries = 1");
+        storeEvent("a");
+        JournalSession owner = loaded("a");
+        JournalSession former = open("a");
+        CompletableFuture<?> waiting = former.loadSnapshots("a", "a2");
+
+        former.close();
+        owner.replay(1, entry -> {}).join();
+
+        assertThat(waiting).failsWithin(PATIENCE);
+        assertThat(owner.append(2, List.of("event"))).succeedsWithin(PATIENCE);
+        assertThat(open("b").loadSnapshots("b", "b2")).succeedsWithin(PATIENCE);
+    }
+
+    @Test
+    void a_timeout_names_its_setting() throws SQLException {
+        start("muster.persistence.sqlite.journal.circuit-breaker.call-timeout = 100ms");
+        NodeStore.open(system).journalOf("creates the file").acquireFence(1).join();
+
+        try (Connection file = connect();
+                Statement statement = file.createStatement()) {
+            statement.execute("BEGIN IMMEDIATE");
+
+            assertThat(open("a").loadSnapshots("a", "a2"))
+                    .failsWithin(PATIENCE)
+                    .withThrowableThat()
+                    .withMessageContaining("has not responded for 100 ms (circuit-breaker.call-timeout)");
+        }
+    }
+
+    private void start(String settings) {
+        Config config = ConfigFactory.parseString(settings)
+                .withFallback(ConfigFactory.parseMap(Map.of(
+                        "pekko.actor.provider", "local",
+                        "pekko.persistence.journal.plugin", "muster.persistence.sqlite.journal",
+                        "pekko.persistence.snapshot-store.plugin", "muster.persistence.sqlite.snapshot",
+                        "muster.persistence.sqlite.file",
+                                data.resolve("journal.db").toString())))
+                .withFallback(ConfigFactory.load());
+        system = ActorSystem.create(
+                "journals", new NodeStore(NodeSettings.Storage.Store.SQLITE, config, null).toSystemSetup(config));
+    }
+
+    private void storeEvent(String id) {
+        JournalSession session = loaded(id);
+        session.replay(1, entry -> {}).join();
+        session.append(1, List.of("event")).join();
+        session.close();
+    }
+
+    private JournalSession loaded(String id) {
+        JournalSession session = open(id);
+        assertThat(session.loadSnapshots(id, id + "2")).succeedsWithin(PATIENCE);
+        return session;
+    }
+
+    private JournalSession open(String id) {
+        return EntityJournals.of(system).open(id);
+    }
+
+    private Connection connect() throws SQLException {
+        return DriverManager.getConnection("jdbc:sqlite:" + data.resolve("journal.db"));
+    }
+}

@@ -1,0 +1,177 @@
+package dev.muster.sharding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.typesafe.config.ConfigFactory;
+import dev.muster.sharding.SnapshotSchemaChangeTest.Purse;
+import dev.muster.sharding.journal.JournalSession;
+import dev.muster.sharding.journal.JournalSetup;
+import dev.muster.sharding.journal.WriterIds;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import org.apache.pekko.actor.BootstrapSetup;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.apache.pekko.persistence.SnapshotMetadata;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Runs recoveries against scripted journal sessions, to control the order in which their results arrive. */
+class RecoveryStepsTest {
+    private static final EntitySettings FORGETFUL =
+            TestNode.PATIENT.withSnapshotEvery(1000).withKeptEvents(0);
+    private static final Queue<Supplier<JournalSession>> SESSIONS = new ConcurrentLinkedQueue<>();
+
+    private static ActorTestKit kit;
+    private static Object storedEvent;
+
+    private final ReleaseHost<Purse> host = newHost();
+
+    @BeforeAll
+    static void start() {
+        kit = ActorTestKit.create(ActorSystem.create(
+                Behaviors.empty(),
+                "muster",
+                BootstrapSetup.create(ConfigFactory.load("sharding-test"))
+                        .and(new JournalSetup(system -> id -> SESSIONS.remove().get()))));
+        ScriptedSession writer = new ScriptedSession(LongStream.empty());
+        SESSIONS.add(() -> writer);
+        newHost().ask("p", new Purse.Add(1));
+        storedEvent = writer.appended.get(0);
+    }
+
+    @AfterAll
+    static void stop() {
+        kit.shutdownTestKit();
+    }
+
+    @Test
+    void a_session_that_cannot_be_opened_fails_the_request() {
+        SESSIONS.add(() -> {
+            throw new IllegalStateException("no session");
+        });
+
+        assertThatThrownBy(() -> host.ask("p", new Purse.Get()))
+                .hasMessageContaining("could not start: IllegalStateException: no session");
+    }
+
+    @Test
+    void the_events_before_an_intermediate_snapshot_are_deleted_after_the_recovery() {
+        ScriptedSession session = new ScriptedSession(LongStream.rangeClosed(1, 10_900));
+        session.saved.complete(true);
+        SESSIONS.add(() -> session);
+
+        assertThat(host.ask("p", new Purse.Get()).total()).isEqualTo(10_900);
+
+        assertThat(session.deletedTo).containsExactly(10_000L);
+    }
+
+    @Test
+    void a_snapshot_of_an_abandoned_attempt_deletes_no_events() {
+        ScriptedSession first =
+                new ScriptedSession(LongStream.concat(LongStream.rangeClosed(1, 10_000), LongStream.of(20_001)));
+        ScriptedSession second = new ScriptedSession(LongStream.of(20_001));
+        SESSIONS.add(() -> first);
+        SESSIONS.add(() -> {
+            second.snapshots.add(SelectedSnapshot.create(
+                    new SnapshotMetadata("Purse|p", 20_000, 0),
+                    first.snapshots.get(0).snapshot()));
+            return second;
+        });
+        host.ask("p", new Purse.Get());
+
+        first.saved.complete(true);
+        host.ask("p", new Purse.Get());
+
+        assertThat(second.deletedTo).isEmpty();
+    }
+
+    @Test
+    void an_entity_holds_no_session_while_it_waits_for_its_turn_to_rebuild() {
+        ScriptedSession waiting = new ScriptedSession(LongStream.empty());
+        waiting.snapshots.add(SelectedSnapshot.create(new SnapshotMetadata("Purse|p", 10_000, 0), "unusable"));
+        SESSIONS.add(() -> waiting);
+        SESSIONS.add(() -> new ScriptedSession(LongStream.rangeClosed(1, 3)));
+        Runnable other = () -> {};
+        host.rebuildLimiter.tryAcquire(other);
+
+        CompletableFuture<Purse.Content> answer = host.send("p", new Purse.Get());
+
+        await().until(() -> waiting.isClosed);
+        host.rebuildLimiter.release(other);
+        assertThat(answer).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(new Purse.Content(3));
+    }
+
+    private static ReleaseHost<Purse> newHost() {
+        return new ReleaseHost<>(kit, new EntityType<>(Purse.class, Purse::new, FORGETFUL));
+    }
+
+    /** Replays one event under each of the given numbers, and records what it is asked to change. */
+    private static final class ScriptedSession implements JournalSession {
+        final List<SelectedSnapshot> snapshots = new CopyOnWriteArrayList<>();
+        final List<Object> appended = new CopyOnWriteArrayList<>();
+        final List<Long> deletedTo = new CopyOnWriteArrayList<>();
+        final CompletableFuture<Boolean> saved = new CompletableFuture<>();
+        volatile boolean isClosed;
+        private final LongStream sequenceNrs;
+
+        ScriptedSession(LongStream sequenceNrs) {
+            this.sequenceNrs = sequenceNrs;
+        }
+
+        @Override
+        public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId) {
+            return CompletableFuture.completedFuture(List.copyOf(snapshots));
+        }
+
+        @Override
+        public CompletableFuture<Long> replay(
+                long fromSequenceNr, Consumer<PersistentRepr> consumer, CompletableFuture<?> applied) {
+            long highest = 0;
+            for (long sequenceNr : sequenceNrs.toArray()) {
+                consumer.accept(WriterIds.toEntry(1, "Purse|p", sequenceNr, storedEvent));
+                highest = sequenceNr;
+            }
+            return CompletableFuture.completedFuture(highest);
+        }
+
+        @Override
+        public CompletableFuture<?> append(long firstSequenceNr, List<?> payloads) {
+            return CompletableFuture.completedFuture(appended.addAll(payloads));
+        }
+
+        @Override
+        public CompletableFuture<?> deleteTo(long sequenceNr) {
+            return CompletableFuture.completedFuture(deletedTo.add(sequenceNr));
+        }
+
+        @Override
+        public CompletableFuture<?> saveSnapshot(SnapshotMetadata metadata, Object snapshot) {
+            snapshots.add(SelectedSnapshot.create(metadata, snapshot));
+            return saved;
+        }
+
+        @Override
+        public CompletableFuture<?> deleteSnapshots(String snapshotId, long toSequenceNr) {
+            return CompletableFuture.completedFuture(true);
+        }
+
+        @Override
+        public void close() {
+            isClosed = true;
+        }
+    }
+}
