@@ -53,7 +53,7 @@ public final class DeliveryTracker {
      * An entity with unsent outbox messages is woken at least this often, so that they are still delivered if its node
      * dies.
      */
-    private static final long OUTBOX_WAKEUP_MILLIS = 10_000;
+    public static final long OUTBOX_WAKEUP_MILLIS = 10_000;
 
     private final TypeProtocol protocol;
     private final ReplyRetention retention;

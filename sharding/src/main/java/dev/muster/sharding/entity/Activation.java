@@ -607,6 +607,9 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         if (message instanceof RequestDelivery delivery) {
             Throwable failure = startOrBackOff(delivery.trace());
             if (failure == null) {
+                if (state == State.RECOVERING) {
+                    WorkflowWakeups.registerDuringRecovery(requireInstance(), delivery);
+                }
                 dispatch(delivery);
             } else {
                 entities.rejector().rejectStartFailed(delivery, failure);

@@ -198,6 +198,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         performOutputs(observation.runInScope(behavior::onWriteCommitted));
         if (relay != null && entities.hasLease()) {
             relay.sendPending();
+            WorkflowWakeups.withdrawIfFinished(this, relay.reminders());
         }
     }
 
