@@ -8,8 +8,9 @@ import dev.muster.sharding.saga.WorkflowState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Updates the wake-up schedule at the start and the end of a workflow, where the need for a wake-up is known in advance.
- * Both updates only save time: every write still waits until the schedule covers it (see {@link ReminderSchedule}).
+ * Updates the wake-up schedule at the start and the end of a workflow, where the need for a wake-up is known in
+ * advance. Both updates only save time: every write still waits until the schedule covers it (see
+ * {@link ReminderSchedule}).
  */
 final class WorkflowWakeups {
     private static final String START_REQUEST = "Workflow.Start";
@@ -18,9 +19,9 @@ final class WorkflowWakeups {
 
     /**
      * Registers a wake-up while a workflow is being recovered for its start request, so that the first write finds it
-     * stored and does not wait for another commit. The time is early enough for a call and for an outbox message. If the
-     * first step needs a later wake-up or none, the workflow is woken once without having work. A node without
-     * a lease registers nothing, because it would take the schedule's journal fence from the shard's new owner.
+     * stored and does not wait for another commit. The time is early enough for a call and for an outbox message. If
+     * the first step needs a later wake-up or none, the workflow is woken once without having work. A node without a
+     * lease registers nothing, because it would take the schedule's journal fence from the shard's new owner.
      */
     static void registerDuringRecovery(EntityInstance instance, RequestDelivery delivery) {
         if (instance.hasLease() && workflowStateOf(instance) != null && isStart(delivery.request())) {
