@@ -97,7 +97,13 @@ final class DormantShardScanner extends AbstractActorWithTimers {
                             ActorRef.noSender()));
         }
         int maxReads = Math.max(MIN_READS_PER_TICK, region.routers().size() / MAX_TICKS_PER_SCAN);
-        for (int count = 0; count < maxReads && !uncheckedShards.isEmpty(); count++) {
+        for (int count = 0; count < maxReads; count++) {
+            checkNextShard();
+        }
+    }
+
+    private void checkNextShard() {
+        if (!uncheckedShards.isEmpty()) {
             WakeupScheduleActor.requestLatestSnapshot(
                     getContext().getSystem(), region.typeContext().typeName(), uncheckedShards.remove(), getSelf());
         }
@@ -117,6 +123,8 @@ final class DormantShardScanner extends AbstractActorWithTimers {
         if (result.snapshot().isDefined()) {
             String id = result.snapshot().get().metadata().persistenceId();
             region.node().startShard(region, Integer.parseInt(id.substring(id.lastIndexOf('|') + 1)));
+            // Only reads that find nothing count toward the limit of a tick, so overdue reminders do not wait for it.
+            checkNextShard();
         }
     }
 }
