@@ -125,7 +125,7 @@ final class InputDispatcher {
             relay.onSettlementResult(result);
         } else if (input instanceof MessageRelay.Tick tick
                 && relay.acceptTick(tick)
-                && !storeDeliveryProgress(instance)) {
+                && !(relay.takeDueProgressFlush() && storeDeliveryProgress(instance))) {
             relay.sendPending();
         }
     }

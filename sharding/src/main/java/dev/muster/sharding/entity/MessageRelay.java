@@ -32,10 +32,12 @@ import org.slf4j.Logger;
 final class MessageRelay {
     private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
     /**
-     * The fact that a message was answered is stored with the entity's next write, or by a separate write after this
-     * delay.
+     * The fact that a message was answered is stored with the entity's next write, or by a separate write if there is
+     * none within this delay. It is shorter than the time until the sender's wake-up, which then finds nothing to do.
      */
-    private static final Duration PROGRESS_FLUSH_DELAY = Duration.ofSeconds(1);
+    private static final Duration PROGRESS_FLUSH_DELAY = Duration.ofSeconds(5);
+    /** The same for a consumer's forwarder, whose stored outbox shows others whether the consumer has caught up. */
+    private static final Duration FORWARDER_FLUSH_DELAY = Duration.ofSeconds(1);
     /** How often a blocked reminder checks whether its wait is over. */
     private static final Duration BLOCKED_POLL_INTERVAL = Duration.ofMillis(200);
     /**
@@ -45,15 +47,21 @@ final class MessageRelay {
     /** A warning is logged when a message has failed this many times in a row. */
     private static final int FAILURES_BEFORE_WARNING = 8;
 
+    /** The internal entity type that sends messages on behalf of consumers. */
+    private static final String FORWARDER_TYPE = "muster-forwarder";
+
     private final Activation activation;
     private final EntityTypeContext typeContext;
     private final DeliveryTracker tracker;
     private final ReminderSchedule reminders;
-    private final EntityName self;
     /** Whether a {@link Tick} is scheduled. If so, the next field holds the time of the earliest one. */
     private boolean isTickScheduled;
 
     private long nextTickNanos;
+    /** Whether a reply is waiting to be stored. If so, the next field holds the time of its separate write. */
+    private boolean isProgressFlushScheduled;
+
+    private long progressFlushNanos;
     private long lastErasureAttemptNanos;
     /** Whether recovery is complete, so that the delivery state reflects what is stored. */
     private boolean isRecovered;
@@ -76,7 +84,6 @@ final class MessageRelay {
                 typeContext.retention(),
                 activation.platform().random().nextLong(1, Long.MAX_VALUE / 2));
         this.reminders = new ReminderSchedule(activation, tracker);
-        this.self = new EntityName(typeContext.typeName(), activation.entityId());
         this.isRecovered = activation.isActive();
     }
 
@@ -85,7 +92,7 @@ final class MessageRelay {
     }
 
     EntityName self() {
-        return self;
+        return new EntityName(typeContext.typeName(), activation.entityId());
     }
 
     ReminderSchedule reminders() {
@@ -98,7 +105,7 @@ final class MessageRelay {
      */
     void onRecovered() {
         isRecovered = true;
-        tracker.restoreRetryState(activation.deliveryProgress().takeRetryState(self.id()));
+        tracker.restoreRetryState(activation.deliveryProgress().takeRetryState(activation.entityId()));
         publishUnanswered();
         reminders.restoreWakeup();
     }
@@ -145,7 +152,7 @@ final class MessageRelay {
     /** Hands the delivery progress to the next instance. */
     void close() {
         if (isRecovered) {
-            activation.deliveryProgress().saveRetryState(self.id(), tracker.retryState());
+            activation.deliveryProgress().saveRetryState(activation.entityId(), tracker.retryState());
         }
     }
 
@@ -154,9 +161,9 @@ final class MessageRelay {
         UnansweredMessages unanswered = null;
         if (outbox != null && outbox.unansweredCount() > 0) {
             Instant oldest = Instant.ofEpochMilli(TimeUnit.MICROSECONDS.toMillis(outbox.oldestUnsettledNumber()));
-            unanswered = new UnansweredMessages(self.id(), outbox.unansweredCount(), oldest);
+            unanswered = new UnansweredMessages(activation.entityId(), outbox.unansweredCount(), oldest);
         }
-        activation.deliveryProgress().setUnanswered(self.id(), unanswered);
+        activation.deliveryProgress().setUnanswered(activation.entityId(), unanswered);
     }
 
     /**
@@ -170,7 +177,7 @@ final class MessageRelay {
                     outbox.takeMessagesToSend(activation.platform().nanoTime())) {
                 typeContext
                         .outboxSender()
-                        .send(message, outbox.deduplicationKeyOf(message, self))
+                        .send(message, outbox.deduplicationKeyOf(message, self()))
                         .whenComplete(
                                 (reply, failure) -> activation.tell(new SendOutcome(message.number(), reply, failure)));
             }
@@ -200,10 +207,16 @@ final class MessageRelay {
     }
 
     private void scheduleNextAttempt(Outbox outbox) {
-        long delayNanos = outbox.nanosUntilNextRetry(activation.platform().nanoTime());
+        long nowNanos = activation.platform().nanoTime();
+        long delayNanos = outbox.nanosUntilNextRetry(nowNanos);
         if (outbox.hasUnstoredSettlements()) {
-            delayNanos = Math.min(delayNanos, PROGRESS_FLUSH_DELAY.toNanos());
+            if (!isProgressFlushScheduled) {
+                progressFlushNanos =
+                        nowNanos + (isForwarder() ? FORWARDER_FLUSH_DELAY : PROGRESS_FLUSH_DELAY).toNanos();
+            }
+            delayNanos = Math.min(delayNanos, Math.max(0, progressFlushNanos - nowNanos));
         }
+        isProgressFlushScheduled = outbox.hasUnstoredSettlements();
         if (delayNanos != Long.MAX_VALUE) {
             scheduleTick(delayNanos);
         }
@@ -233,6 +246,20 @@ final class MessageRelay {
         boolean isExpected = tick.relay() == this && isTickScheduled && tick.dueNanos() == nextTickNanos;
         isTickScheduled &= !isExpected;
         return isExpected;
+    }
+
+    /**
+     * Returns whether a reply has waited long enough for another write to store it. If so, its wait starts again, in
+     * case it cannot be stored now.
+     */
+    boolean takeDueProgressFlush() {
+        boolean isDue = isProgressFlushScheduled && activation.platform().nanoTime() - progressFlushNanos >= 0;
+        isProgressFlushScheduled &= !isDue;
+        return isDue;
+    }
+
+    boolean isForwarder() {
+        return typeContext.typeName().equals(FORWARDER_TYPE);
     }
 
     /** Returns whether a message was answered, or a sender removed from the inbox, since the last write. */
@@ -273,7 +300,7 @@ final class MessageRelay {
             LOG.warn(
                     "Failed to deliver [{}] from {} to {}, or to handle the reply; retrying with " + "backoff: [{}]",
                     message.message().name(),
-                    self,
+                    self(),
                     message.to(),
                     RequestRejector.describeFailure(failure));
         }

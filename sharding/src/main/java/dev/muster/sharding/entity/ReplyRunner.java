@@ -20,8 +20,6 @@ import org.slf4j.Logger;
  */
 final class ReplyRunner {
     private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
-    /** The internal entity type that sends messages on behalf of consumers. */
-    private static final String FORWARDER_TYPE = "muster-forwarder";
 
     private final EntityTypeContext typeContext;
 
@@ -100,7 +98,7 @@ final class ReplyRunner {
                     message.message().name(),
                     relay.self(),
                     reason,
-                    relay.self().type().equals(FORWARDER_TYPE)
+                    relay.isForwarder()
                             ? "the consumer skips it and continues"
                             : "register a handler with onRejected(...) to react to this");
             outbox.onReply(message);

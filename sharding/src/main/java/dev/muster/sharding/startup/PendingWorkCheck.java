@@ -231,7 +231,7 @@ final class PendingWorkCheck {
         EncodedValue request = message.message();
         String description = origin.sender() + " has an unanswered message " + request.name() + " to " + message.to();
         if (droppedTypes.contains(senderType)) {
-            // A sender records a reply up to a second late, so the receiver's inbox decides whether the message was
+            // A sender records a reply a few seconds late, so the receiver's inbox decides whether the message was
             // handled.
             boolean isHandled = findLastHandled(origin, message)
                     .filter(last -> last.number() >= message.number())
