@@ -24,6 +24,7 @@ import dev.muster.benchmarks.pages.WebEndpointBenchmark;
 import dev.muster.benchmarks.postgresql.PostgresqlStoreBenchmark;
 import dev.muster.benchmarks.process.HostMachine;
 import dev.muster.benchmarks.process.HostNoiseMonitor;
+import dev.muster.benchmarks.reminders.ReminderBenchmark;
 import dev.muster.benchmarks.remote.RemoteMessagingBenchmark;
 import dev.muster.benchmarks.report.ReportWriter;
 import dev.muster.benchmarks.restart.RestartBenchmark;
@@ -85,6 +86,7 @@ public final class Bench {
             POSTGRESQL,
             WORKFLOWS,
             new Case("delivery", "cost of exactly-once transfers between entities", DeliveryBenchmark::run),
+            new Case("reminders", "cost of many pending reminders, and of a restart with them", ReminderBenchmark::run),
             new Case("kit", "seeds that ApplicationKit explores per second", KitBenchmark::run),
             new Case("observation", "overhead of metrics and tracing per ask", ObservationBenchmark::run),
             new Case(
