@@ -389,7 +389,7 @@ class StreamsTest {
         await(() -> arrived.size() == 4);
 
         assertThat(arrived).containsExactly("a small", "b small", "a large", "a small");
-        assertThat(right.tallies.incompleteBytes.sum()).isZero();
+        await(() -> right.tallies.incompleteBytes.sum() == 0); // It is updated after the batch has been dispatched.
     }
 
     @Test
