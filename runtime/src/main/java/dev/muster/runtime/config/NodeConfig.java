@@ -30,6 +30,7 @@ import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.placement.TypeRoles;
 import dev.muster.sharding.release.MessageRoles;
 import dev.muster.sharding.release.ReleaseRoles;
+import dev.muster.sharding.transport.StreamTransport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -222,6 +223,13 @@ public final class NodeConfig {
         values.put("pekko.cluster.sharding.waiting-for-state-timeout", "1 s");
         values.put("pekko.coordinated-shutdown.phases.service-unbind.timeout", formatMillis(PreShutdownHooks.TIMEOUT));
         values.put("pekko.remote.artery.ssl.ssl-engine-provider", PeerCertificates.class.getName());
+        // Waking a thread costs more than the work of any stage between a stream and the socket, so all stages share
+        // one
+        // dispatcher. Inbound lanes would add a stage to deserialize in parallel, but entities decode their own
+        // requests.
+        values.put("pekko.remote.artery.advanced.use-dispatcher", StreamTransport.DISPATCHER);
+        values.put("pekko.io.tcp.worker-dispatcher", StreamTransport.DISPATCHER);
+        values.put("pekko.remote.artery.advanced.inbound-lanes", 1);
         values.put("pekko.logging-filter", "org.apache.pekko.event.slf4j.Slf4jLoggingFilter");
         values.put("pekko.loglevel", "INFO");
         // Each of these features loads JDK classes that cost about a tenth of the startup time. Applications that need

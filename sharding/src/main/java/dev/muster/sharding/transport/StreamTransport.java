@@ -34,9 +34,9 @@ public final class StreamTransport implements Extension {
 
     /**
      * The dispatcher for streams and shard control messages. The default dispatcher is avoided because applications may
-     * block its threads.
+     * block its threads. A node runs Artery on this dispatcher too, so that passing a frame to it wakes no thread.
      */
-    public static final String DISPATCHER = "pekko.actor.internal-dispatcher";
+    public static final String DISPATCHER = "muster.sharding.transport-dispatcher";
 
     private static final PerSystemExtensionId<StreamTransport> ID = new PerSystemExtensionId<>(StreamTransport::new);
     private static final Duration TICK_INTERVAL = Duration.ofMillis(250);

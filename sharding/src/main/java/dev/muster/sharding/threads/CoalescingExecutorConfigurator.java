@@ -1,0 +1,45 @@
+package dev.muster.sharding.threads;
+
+import com.typesafe.config.Config;
+import java.time.Duration;
+import java.util.concurrent.ThreadFactory;
+import org.apache.pekko.dispatch.DispatcherPrerequisites;
+import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
+import org.apache.pekko.dispatch.ExecutorServiceFactory;
+import org.apache.pekko.dispatch.ForkJoinExecutorConfigurator;
+import org.apache.pekko.dispatch.ThreadPoolConfig;
+
+/**
+ * Gives a Pekko dispatcher a {@link CoalescingExecutor} on top of the pool that its {@code fork-join-executor} section
+ * describes. Pekko loads this class by the name in the dispatcher's {@code executor} setting.
+ */
+public final class CoalescingExecutorConfigurator extends ExecutorServiceConfigurator {
+    /** Waking a second thread pays off only if a processor is likely to be free for it. */
+    private static final int PROCESSORS_PER_EAGER_WORKER = 4;
+
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(1);
+
+    private final ForkJoinExecutorConfigurator forkJoin;
+    private final int maxWorkers;
+
+    public CoalescingExecutorConfigurator(Config config, DispatcherPrerequisites prerequisites) {
+        super(config, prerequisites);
+        Config pool = config.getConfig("fork-join-executor");
+        int threads = ThreadPoolConfig.scaledPoolSize(
+                pool.getInt("parallelism-min"), pool.getDouble("parallelism-factor"), pool.getInt("parallelism-max"));
+        if (threads < 2) {
+            throw new IllegalArgumentException(
+                    config.getString("id") + ".fork-join-executor must have at least 2 threads, was " + threads);
+        }
+        this.forkJoin = new ForkJoinExecutorConfigurator(pool, prerequisites);
+        this.maxWorkers = threads - 1; // One thread runs the monitor.
+    }
+
+    @Override
+    public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threadFactory) {
+        ExecutorServiceFactory pools = forkJoin.createExecutorServiceFactory(id, threadFactory);
+        int processors = Runtime.getRuntime().availableProcessors();
+        int eagerWorkers = Math.min(maxWorkers, Math.max(1, processors / PROCESSORS_PER_EAGER_WORKER));
+        return () -> new CoalescingExecutor(pools.createExecutorService(), eagerWorkers, maxWorkers, CHECK_INTERVAL);
+    }
+}
