@@ -11,6 +11,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Function;
 
 /**
  * Generates the load of one process. It activates the entities and samples the keys before timing starts, and then runs
@@ -20,7 +21,7 @@ public final class LoadGenerator {
     private static final int SAMPLED_KEYS_PER_SENDER = 1 << 19;
     private static final int ACTIVATION_BATCH_SIZE = 256;
 
-    private final SubjectNode subject;
+    private final Function<String, TargetEntity> targetOfId;
     private final ArrivalCounters counters;
     private final ExecutorService threads = Executors.newCachedThreadPool(work -> {
         Thread thread = new Thread(work, "sender");
@@ -32,7 +33,11 @@ public final class LoadGenerator {
 
     /** Creates a generator for entities that report their arrivals to the given counters. */
     public LoadGenerator(SubjectNode subject, ArrivalCounters counters) {
-        this.subject = subject;
+        this(subject::target, counters);
+    }
+
+    LoadGenerator(Function<String, TargetEntity> targetOfId, ArrivalCounters counters) {
+        this.targetOfId = targetOfId;
         this.counters = counters;
     }
 
@@ -40,7 +45,7 @@ public final class LoadGenerator {
     public void prepareEntities(int entities) throws InterruptedException, ExecutionException {
         List<TargetEntity> all = new ArrayList<>(List.of(targets));
         while (all.size() < entities) {
-            all.add(subject.target("e" + all.size()));
+            all.add(targetOfId.apply("e" + all.size()));
         }
         activateAndLocate(all.subList(targets.length, all.size()));
         targets = all.toArray(TargetEntity[]::new);
@@ -58,7 +63,7 @@ public final class LoadGenerator {
         while (selected.size() < entities) {
             List<TargetEntity> candidates = new ArrayList<>();
             for (int index = 0; index < ACTIVATION_BATCH_SIZE; index++) {
-                candidates.add(subject.target("e" + next++));
+                candidates.add(targetOfId.apply("e" + next++));
             }
             List<Long> pids = activateAndLocate(candidates);
             for (int index = 0; index < candidates.size() && selected.size() < entities; index++) {

@@ -23,12 +23,26 @@ public final class LoadNode {
     }
 
     private static ChildCommandServer commands(NamedValues params) throws IOException {
-        ArrivalCounters counters = ArrivalCounters.sharedThroughFile(
-                Path.of(params.getString("folder")).resolve(COUNTERS_FILE));
+        ArrivalCounters counters = sharedCounters(params);
         SubjectNode subject = SubjectKind.fromLabel(params.getString("kind"))
                 .startNode(BenchNodeConfig.fromParams(params), MessageSink.countingOnly(counters));
         DeadLetterCounter deadLetters = DeadLetterCounter.subscribe(subject.system());
-        LoadGenerator generator = new LoadGenerator(subject, counters);
+        return loadCommands(new LoadGenerator(subject, counters))
+                .on(
+                        "cost",
+                        request -> NamedValues.empty()
+                                .with("cpu", HostMachine.processCpuNanos())
+                                .with("dead", deadLetters.count())
+                                .with("last", deadLetters.lastDescription()));
+    }
+
+    static ArrivalCounters sharedCounters(NamedValues params) throws IOException {
+        return ArrivalCounters.sharedThroughFile(
+                Path.of(params.getString("folder")).resolve(COUNTERS_FILE));
+    }
+
+    /** Returns the commands that prepare entities and send messages to them. */
+    static ChildCommandServer loadCommands(LoadGenerator generator) {
         return new ChildCommandServer()
                 .on("prepare", request -> {
                     generator.prepareEntities(request.getInt("entities"));
@@ -46,13 +60,7 @@ public final class LoadNode {
                         request -> NamedValues.empty()
                                 .with("others", generator.countEntitiesOutsideProcess(request.getInt("pid"))))
                 .on("load", request -> generator.run(LoadSpec.fromParams(request)))
-                .on("pace", request -> askAtFixedRate(generator.targets(), request))
-                .on(
-                        "cost",
-                        request -> NamedValues.empty()
-                                .with("cpu", HostMachine.processCpuNanos())
-                                .with("dead", deadLetters.count())
-                                .with("last", deadLetters.lastDescription()));
+                .on("pace", request -> askAtFixedRate(generator.targets(), request));
     }
 
     private static NamedValues askAtFixedRate(TargetEntity[] targets, NamedValues request) throws InterruptedException {

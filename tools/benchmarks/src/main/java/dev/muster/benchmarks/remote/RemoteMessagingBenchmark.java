@@ -7,6 +7,7 @@ import dev.muster.benchmarks.load.LoadNode;
 import dev.muster.benchmarks.load.LoadSpec;
 import dev.muster.benchmarks.load.RoundResult;
 import dev.muster.benchmarks.load.SubjectKind;
+import dev.muster.benchmarks.load.TcpEchoNode;
 import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchOptions.Defaults;
 import dev.muster.benchmarks.measure.BuildVariant;
@@ -23,11 +24,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The {@code remote} case. One JVM sends messages over the loopback interface to entities that are all hosted by
  * another. It first measures the maximum throughput of tells and asks. It then measures ask latency at two fixed rates:
- * half of the subject's own throughput, and half of the slowest subject's.
+ * half of the subject's own throughput, and half of the slowest subject's. The subject {@code tcp} is a bare echo with
+ * the same windows, which shows what the machine allows.
  */
 public final class RemoteMessagingBenchmark {
     private static final int SHARDS = 256;
@@ -36,6 +39,9 @@ public final class RemoteMessagingBenchmark {
 
     private static final int ASK_WINDOW = 64;
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(4);
+    private static final List<String> SUBJECTS = Stream.concat(
+                    SubjectKind.clusteredLabels().stream(), Stream.of(TcpEchoNode.LABEL))
+            .toList();
 
     private final BenchOptions options;
     private final ResultSheet sheet;
@@ -72,9 +78,7 @@ public final class RemoteMessagingBenchmark {
         askRates.clear();
         try {
             List<BuildVariant> variants = BuildVariant.fromOptions(
-                    options,
-                    new Defaults(String.join(",", SubjectKind.clusteredLabels()), "muster"),
-                    SubjectKind.clusteredLabels());
+                    options, new Defaults(String.join(",", SUBJECTS), "muster," + TcpEchoNode.LABEL), SUBJECTS);
             sheet.setColumnOrder(variants.stream().map(BuildVariant::label).toList());
             for (BuildVariant variant : variants) {
                 clusters.add(startCluster(variant, entities));
@@ -105,8 +109,9 @@ public final class RemoteMessagingBenchmark {
                         .contains("own")
                 ? OptionalInt.of(0)
                 : OptionalInt.empty();
+        Class<?> main = variant.subject().equals(TcpEchoNode.LABEL) ? TcpEchoNode.class : LoadNode.class;
         BenchCluster cluster = BenchCluster.create(
-                new BenchCluster.ClusterSpec(LoadNode.class, variant, 2, SHARDS, BenchNodeConfig.NO_PASSIVATION));
+                new BenchCluster.ClusterSpec(main, variant, 2, SHARDS, BenchNodeConfig.NO_PASSIVATION));
         cluster.startNodes(2, core);
         cluster.child(0).ask("prepare-in", receiverPidParams(cluster).with("entities", entities), COMMAND_TIMEOUT);
         return cluster;
