@@ -36,7 +36,9 @@ final class Pods implements AutoCloseable {
 
     record Pod(String address, Process process, Path log) {}
 
-    /** The store's address in the manifests, the address that replaces it, and the JVM flags that a pod needs for it. */
+    /**
+     * The store's address in the manifests, the address that replaces it, and the JVM flags that a pod needs for it.
+     */
     record Store(String manifestAddress, String address, List<String> flags) {}
 
     Pods(Manifests manifests, Path folder, Store store) throws IOException {

@@ -28,7 +28,9 @@ record ClusterSchema(String url, String name) {
                 url.strip(), "muster_test_" + UUID.randomUUID().toString().replace("-", ""));
     }
 
-    /** Returns the JVM option that selects this schema. The URL is sent separately, because command lines are public. */
+    /**
+     * Returns the JVM option that selects this schema. The URL is sent separately, because command lines are public.
+     */
     String jvmFlag() {
         return "-Dmuster.persistence.postgresql.schema=" + name;
     }

@@ -32,7 +32,8 @@ final class ErasureScenario implements NodeSetup {
     /**
      * Runs the scenario on the node {@code n1}.
      *
-     * @param rows returns each row of the table {@code event} or {@code snapshot} as its persistence id followed by its payload
+     * @param rows returns each row of the table {@code event} or {@code snapshot} as its persistence id followed by its
+     *     payload
      */
     static void run(Cluster cluster, Function<String, List<String>> rows) {
         ClusterNode node = cluster.node("n1");

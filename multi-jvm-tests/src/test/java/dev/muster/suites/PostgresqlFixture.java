@@ -9,8 +9,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Starts private PostgreSQL servers and makes them the store of a test class's clusters. The kit starts a cluster before
- * any {@code @BeforeEach} method, so a test that needs fresh servers needs a class of its own.
+ * Starts private PostgreSQL servers and makes them the store of a test class's clusters. The kit starts a cluster
+ * before any {@code @BeforeEach} method, so a test that needs fresh servers needs a class of its own.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class PostgresqlFixture {

@@ -89,13 +89,14 @@ public final class ApplicationKit implements AutoCloseable {
     /**
      * Runs a scenario with the seeds from 1 to {@code seeds}, each on a new application with an empty store.
      *
-     * <p>The scenario runs more than once for some seeds: a few are repeated to check that they are
-     * deterministic, and a failing one is run up to 300 times to find the faults that it needs.
+     * <p>The scenario runs more than once for some seeds: a few are repeated to check that they are deterministic, and
+     * a failing one is run up to 300 times to find the faults that it needs.
      *
      * @param node returns the application's builder; it is called for each run
      * @return how often each kind of fault was injected, which shows whether the scenario exercises anything
      * @throws AssertionError for the first seed that fails, with the seed, a shortened trace and a Mermaid sequence
-     *     diagram. To debug it, pass the seed to {@link #of}. Also thrown if the scenario calls {@link #injectFaults}, but 20 or more seeds inject no fault into the running application
+     *     diagram. To debug it, pass the seed to {@link #of}. Also thrown if the scenario calls {@link #injectFaults},
+     *     but 20 or more seeds inject no fault into the running application
      */
     public static Map<InjectedFault, Long> explore(int seeds, Supplier<Node.Builder> node, Scenario scenario) {
         return explore(seeds, node, Function.identity(), (builder, app) -> scenario.run(app));

@@ -531,11 +531,16 @@ public final class Node implements AutoCloseable {
         }
 
         /**
-         * Stores events and states in PostgreSQL 15 or later instead of SQLite, so that nodes on different machines can share them. This requires the dependency {@code dev.muster:muster-postgresql}. The first node creates the tables in the schema {@code muster}. Also set by {@code muster.store = postgresql} and {@code muster.persistence.postgresql.url}.
+         * Stores events and states in PostgreSQL 15 or later instead of SQLite, so that nodes on different machines can
+         * share them. This requires the dependency {@code dev.muster:muster-postgresql}. The first node creates the
+         * tables in the schema {@code muster}. Also set by {@code muster.store = postgresql} and
+         * {@code muster.persistence.postgresql.url}.
          *
-         * <p>The credentials come from the URL's parameters, or from {@code muster.persistence.postgresql.user} and {@code password}.
+         * <p>The credentials come from the URL's parameters, or from {@code muster.persistence.postgresql.user} and
+         * {@code password}.
          *
-         * @param url a JDBC URL such as {@code jdbc:postgresql://db/shop}; list the primary and its standbys, as in {@code jdbc:postgresql://db1,db2/shop}, to follow a failover
+         * @param url a JDBC URL such as {@code jdbc:postgresql://db/shop}; list the primary and its standbys, as in
+         *     {@code jdbc:postgresql://db1,db2/shop}, to follow a failover
          */
         public Builder postgresql(String url) {
             Objects.requireNonNull(url, "url");
@@ -544,7 +549,8 @@ public final class Node implements AutoCloseable {
         }
 
         /**
-         * Like {@link #postgresql(String)}, with credentials. Also set by {@code muster.persistence.postgresql.user} and {@code password}. Credentials in the URL take precedence.
+         * Like {@link #postgresql(String)}, with credentials. Also set by {@code muster.persistence.postgresql.user}
+         * and {@code password}. Credentials in the URL take precedence.
          *
          * @param url a JDBC URL such as {@code jdbc:postgresql://db/shop}
          * @param user the database role
@@ -559,9 +565,11 @@ public final class Node implements AutoCloseable {
         }
 
         /**
-         * Like {@link #postgresql(String)}, but takes connections from a data source, and ignores the configured URL and credentials.
+         * Like {@link #postgresql(String)}, but takes connections from a data source, and ignores the configured URL
+         * and credentials.
          *
-         * <p>The node holds up to seven connections at a time. Do not share a small pool with code that keeps a connection while it waits for an entity. The node never closes the data source; close it after the node.
+         * <p>The node holds up to seven connections at a time. Do not share a small pool with code that keeps a
+         * connection while it waits for an entity. The node never closes the data source; close it after the node.
          *
          * @param dataSource supplies connections of the official PostgreSQL driver to the primary server
          */

@@ -298,8 +298,8 @@ public record NodeSettings(
     /**
      * The settings for the store that holds the events and states of entities.
      *
-     * @param store {@code muster.store}: {@code sqlite} for nodes on one machine, or {@code postgresql} or {@code cassandra} for nodes on any
-     *     machine; default {@code sqlite}
+     * @param store {@code muster.store}: {@code sqlite} for nodes on one machine, or {@code postgresql} or
+     *     {@code cassandra} for nodes on any machine; default {@code sqlite}
      * @param data {@code muster.data}: the directory of the SQLite file, which is created when it is needed; default
      *     {@code muster-data}
      */

@@ -25,7 +25,10 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
 
-/** The events of one persistence id in Cassandra. {@link FencedLog} implements the fence, and this class adds each write to the event index. */
+/**
+ * The events of one persistence id in Cassandra. {@link FencedLog} implements the fence, and this class adds each write
+ * to the event index.
+ */
 final class CassandraEntityJournal implements EntityJournal {
     private static final String SELECT_SNAPSHOT =
             "SELECT sequence_nr FROM ${keyspace}.snapshot WHERE persistence_id = ? AND sequence_nr >= ? LIMIT 1";

@@ -20,7 +20,8 @@ import org.apache.pekko.serialization.Serialization;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots in Cassandra. For types listed in {@code stale-writes-found-at-recovery}, a stale owner's snapshot can hide events that the new owner stored under the same numbers.
+ * The snapshots in Cassandra. For types listed in {@code stale-writes-found-at-recovery}, a stale owner's snapshot can
+ * hide events that the new owner stored under the same numbers.
  *
  * <p>Cassandra resolves conflicts by write time, and the clocks of nodes may differ, so no outcome here depends on a
  * clock. Erasing an entity leaves a tombstone that is later than any write. Other deletions may be followed by a

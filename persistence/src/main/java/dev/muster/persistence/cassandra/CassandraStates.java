@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The durable states in Cassandra. One row per persistence id holds the current state, its revision and the fence epoch. */
+/**
+ * The durable states in Cassandra. One row per persistence id holds the current state, its revision and the fence
+ * epoch.
+ */
 final class CassandraStates implements States {
     private static final String READ = "SELECT owner_epoch, revision, serializer_id, serializer_manifest, payload"
             + " FROM ${keyspace}.state WHERE persistence_id = ?";

@@ -17,13 +17,16 @@ import java.util.stream.Collectors;
  * Moves a store from a locked SQLite file to PostgreSQL, so that at no moment nodes can run on both.
  *
  * <ol>
- * <li>It commits {@code is_importing}, which keeps nodes off the target.
- * <li>In a second transaction, it locks the target's tables, checks again that they are empty, and copies and verifies the rows.
- * <li>It retires the source.
- * <li>It clears {@code is_importing} and commits the second transaction.
+ *   <li>It commits {@code is_importing}, which keeps nodes off the target.
+ *   <li>In a second transaction, it locks the target's tables, checks again that they are empty, and copies and
+ *       verifies the rows.
+ *   <li>It retires the source.
+ *   <li>It clears {@code is_importing} and commits the second transaction.
  * </ol>
  *
- * <p>An interruption therefore leaves the target either complete, or empty and closed to nodes. The next attempt starts over, so it does not matter whether nodes have used the source in between. The caller must close the connection after a failure, which rolls the transaction back.
+ * <p>An interruption therefore leaves the target either complete, or empty and closed to nodes. The next attempt starts
+ * over, so it does not matter whether nodes have used the source in between. The caller must close the connection after
+ * a failure, which rolls the transaction back.
  */
 final class StoreCopy {
     private static final List<String> DATA_TABLES =

@@ -16,7 +16,8 @@ import org.postgresql.copy.CopyManager;
 import org.postgresql.copy.CopyOut;
 
 /**
- * Streams the rows of a SQLite store into empty PostgreSQL tables, and verifies each table by reading it back. Whatever grows with the store is kept in SQLite's temporary tables, so memory depends only on the largest row.
+ * Streams the rows of a SQLite store into empty PostgreSQL tables, and verifies each table by reading it back. Whatever
+ * grows with the store is kept in SQLite's temporary tables, so memory depends only on the largest row.
  */
 final class TableCopier {
     /** The signature of the binary format, no flags and no header extension. */

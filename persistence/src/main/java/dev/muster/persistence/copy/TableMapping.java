@@ -9,7 +9,8 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the rows of each PostgreSQL table derive from the SQLite file. Payloads are not deserialized, so the application's classes are not needed.
+ * How the rows of each PostgreSQL table derive from the SQLite file. Payloads are not deserialized, so the
+ * application's classes are not needed.
  */
 enum TableMapping {
     /** Includes erased entities, so that their sequence numbers and epochs continue. */
@@ -55,7 +56,8 @@ enum TableMapping {
     },
 
     /**
-     * Has one row for each event, at the position that the event had in SQLite, so that stored offsets stay exact. An entity's last deleted event has a row too, which readers report as a gap.
+     * Has one row for each event, at the position that the event had in SQLite, so that stored offsets stay exact. An
+     * entity's last deleted event has a row too, which readers report as a gap.
      */
     LOG("log", "position, stored_at, type, keys, nrs, slices", """
             SELECT persistence_id, ordinal, timestamp, key, sequence_nr, slice, serializer_id, serializer_manifest

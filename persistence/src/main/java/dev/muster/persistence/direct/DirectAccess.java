@@ -20,7 +20,8 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Does for a caller that holds an {@link EntityJournal} what the plugins do for a persistent actor: serialization, metrics, and the reporting of lost writes. Thread safe.
+ * Does for a caller that holds an {@link EntityJournal} what the plugins do for a persistent actor: serialization,
+ * metrics, and the reporting of lost writes. Thread safe.
  */
 public final class DirectAccess {
     private final Store store;

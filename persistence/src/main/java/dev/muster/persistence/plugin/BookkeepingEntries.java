@@ -26,7 +26,10 @@ public final class BookkeepingEntries {
 
     private BookkeepingEntries() {}
 
-    /** Returns whether the events of a persistence id can be read by entity type. Those of Muster's wake-up schedules and lists of remembered entities never are, so a store need not index them. */
+    /**
+     * Returns whether the events of a persistence id can be read by entity type. Those of Muster's wake-up schedules
+     * and lists of remembered entities never are, so a store need not index them.
+     */
     public static boolean isReadByType(String persistenceId) {
         return persistenceId.indexOf('|') > 0
                 && !persistenceId.startsWith("$agenda|")

@@ -19,7 +19,9 @@ import scala.concurrent.Future;
 /**
  * The Pekko journal on a {@link Store}.
  *
- * <p>Recovery acquires the fence of the persistence id, and a write succeeds only while that fence is held. The events that an actor submits together are stored atomically, except that a write whose events cannot be serialized is rejected individually. Tags are dropped, because queries by tag are not supported.
+ * <p>Recovery acquires the fence of the persistence id, and a write succeeds only while that fence is held. The events
+ * that an actor submits together are stored atomically, except that a write whose events cannot be serialized is
+ * rejected individually. Tags are dropped, because queries by tag are not supported.
  *
  * <p>Deleting events up to a sequence number above the highest stored one makes the id continue from that number.
  */

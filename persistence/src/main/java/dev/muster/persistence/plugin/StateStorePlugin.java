@@ -23,8 +23,8 @@ import scala.concurrent.Future;
  *
  * <p>Reading a state acquires the fence of its persistence id, as recovery from a journal does, and locks out the
  * previous writer. Only the entity itself may therefore read through this plugin. It must write with the same
- * {@code String} instance that it read with (see {@link HeldStateFences}), as Pekko's own behaviors do. Tags are dropped,
- * because the stores do not support queries by tag.
+ * {@code String} instance that it read with (see {@link HeldStateFences}), as Pekko's own behaviors do. Tags are
+ * dropped, because the stores do not support queries by tag.
  */
 public abstract class StateStorePlugin implements DurableStateStoreProvider {
     private final Serialization serialization;

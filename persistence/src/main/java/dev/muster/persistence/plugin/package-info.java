@@ -1,4 +1,7 @@
-/** The Pekko Persistence plugins, which work with any {@link dev.muster.persistence.store.Store}, and the tracking of fences and lost writes. */
+/**
+ * The Pekko Persistence plugins, which work with any {@link dev.muster.persistence.store.Store}, and the tracking of
+ * fences and lost writes.
+ */
 @NullMarked
 package dev.muster.persistence.plugin;
 

@@ -14,7 +14,8 @@ import java.util.List;
 import org.apache.pekko.persistence.PersistentRepr;
 
 /**
- * Appends the events of many entities in one transaction. A write names the last sequence number that it follows, so repeating it after an unknown outcome cannot store it twice, and the rejected repetition shows whether it was stored.
+ * Appends the events of many entities in one transaction. A write names the last sequence number that it follows, so
+ * repeating it after an unknown outcome cannot store it twice, and the rejected repetition shows whether it was stored.
  */
 enum AppendEvents implements Operation<AppendEvents.Write, Boolean> {
     INSTANCE;

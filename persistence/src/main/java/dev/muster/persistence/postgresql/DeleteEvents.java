@@ -8,7 +8,8 @@ import java.sql.SQLException;
 import java.util.List;
 
 /**
- * Deletes the events of many entities. The first statement marks them all as deleted, and each statement removes a portion of their rows. The result is the number of rows that it removed.
+ * Deletes the events of many entities. The first statement marks them all as deleted, and each statement removes a
+ * portion of their rows. The result is the number of rows that it removed.
  */
 enum DeleteEvents implements Operation<DeleteEvents.Deletion, Integer> {
     INSTANCE;

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps the event log up to date, and wakes this node's readers when it has grown. Thread safe.
  *
- * <p>A committed event gets its position only when some node polls. A node polls with one statement for all of its readers: soon after its own commits, every 100 ms while readers wait, and otherwise once a second. Each poll also checks that the server has not lost this node's writes. LISTEN is not used, because notifying commits take turns on one lock, and because it fails behind a pooler.
+ * <p>A committed event gets its position only when some node polls. A node polls with one statement for all of its
+ * readers: soon after its own commits, every 100 ms while readers wait, and otherwise once a second. Each poll also
+ * checks that the server has not lost this node's writes. LISTEN is not used, because notifying commits take turns on
+ * one lock, and because it fails behind a pooler.
  */
 final class LogMaintainer {
     private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(10);

@@ -6,7 +6,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A place in the event log: after the entry {@code (key, sequenceNr)} of the row at {@code position}. Its text is these numbers, the row's mark and the store's identity, as in {@code 4711.17.3.90210@<uuid>}.
+ * A place in the event log: after the entry {@code (key, sequenceNr)} of the row at {@code position}. Its text is these
+ * numbers, the row's mark and the store's identity, as in {@code 4711.17.3.90210@<uuid>}.
  *
  * @param mark the random mark of the row, or 0 if it is unknown
  */

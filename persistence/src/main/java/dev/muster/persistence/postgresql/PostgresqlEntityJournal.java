@@ -103,7 +103,9 @@ final class PostgresqlEntityJournal implements EntityJournal {
                         });
     }
 
-    /** Keeps the fence with the highest epoch, because results can arrive out of order. Returns the one that it keeps. */
+    /**
+     * Keeps the fence with the highest epoch, because results can arrive out of order. Returns the one that it keeps.
+     */
     private synchronized JournalFence adopt(JournalFence reported) {
         JournalFence held = fence;
         JournalFence kept = held == null || reported.epoch() > held.epoch()

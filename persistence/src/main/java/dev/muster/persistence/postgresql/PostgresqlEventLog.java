@@ -13,7 +13,8 @@ import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The event log of the PostgreSQL journal. Obtain it with {@link EventLog#of}. Events that this node stores arrive within about 10 ms, and those of other nodes within about 100 ms.
+ * The event log of the PostgreSQL journal. Obtain it with {@link EventLog#of}. Events that this node stores arrive
+ * within about 10 ms, and those of other nodes within about 100 ms.
  */
 public final class PostgresqlEventLog implements EventLog {
     private final StoreContext context;
@@ -50,7 +51,9 @@ public final class PostgresqlEventLog implements EventLog {
                 .mapConcat(events -> events);
     }
 
-    /** A page that found nothing new has reached the end of the log. Any other may have stopped at one of its limits. */
+    /**
+     * A page that found nothing new has reached the end of the log. Any other may have stopped at one of its limits.
+     */
     private static Cursor cursorAfter(Cursor previous, LogQuery.Page<?> page) {
         return new Cursor(
                 page.next(), page.next().equals(previous.offset()) ? page.end().position() : -1);

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /** The durable states in PostgreSQL. */
 final class PostgresqlStates implements States {
     /**
-     * The bodies that acquiring a batch of fences may return in total. The result must fit into the socket's buffers, or a paused node would keep the rows locked and no other node could take over its entities.
+     * The bodies that acquiring a batch of fences may return in total. The result must fit into the socket's buffers,
+     * or a paused node would keep the rows locked and no other node could take over its entities.
      */
     private static final int MAX_INLINE_BYTES = 16 << 10;
 

@@ -16,7 +16,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * The store in the PostgreSQL schema that {@code muster.persistence.postgresql} names, or that a {@link PostgresqlSetup} leads to. ADR 41 describes the design.
+ * The store in the PostgreSQL schema that {@code muster.persistence.postgresql} names, or that a
+ * {@link PostgresqlSetup} leads to. ADR 41 describes the design.
  */
 public final class PostgresqlStore implements Store {
 

@@ -18,7 +18,10 @@ import org.apache.pekko.serialization.Serialization;
 /**
  * The encoding of ids and of the {@code body} columns.
  *
- * <p>A body starts with the format byte 1. An event continues with its timestamp, writer id, adapter manifest, payload and metadata; a snapshot with its payload and metadata; and a state with its payload. A serialized value is a length (-1 if absent), a serializer id, a manifest and the bytes. Numbers and strings are written as by {@link DataOutputStream}.
+ * <p>A body starts with the format byte 1. An event continues with its timestamp, writer id, adapter manifest, payload
+ * and metadata; a snapshot with its payload and metadata; and a state with its payload. A serialized value is a length
+ * (-1 if absent), a serializer id, a manifest and the bytes. Numbers and strings are written as by
+ * {@link DataOutputStream}.
  */
 public final class RowFormat {
     /** An index entry must fit into a third of a page. Entity ids have at most 1024 bytes. */

@@ -1,4 +1,7 @@
-/** The PostgreSQL store. Its SQL is in the functions of {@code V1__create_muster_store.sql}, which the classes of this package call through the queues of the {@code connection} package. */
+/**
+ * The PostgreSQL store. Its SQL is in the functions of {@code V1__create_muster_store.sql}, which the classes of this
+ * package call through the queues of the {@code connection} package.
+ */
 @NullMarked
 package dev.muster.persistence.postgresql;
 

@@ -10,7 +10,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
-/** Provides the store in a Cassandra keyspace. It has no join markers, because a keyspace is rarely copied by accident. */
+/**
+ * Provides the store in a Cassandra keyspace. It has no join markers, because a keyspace is rarely copied by accident.
+ */
 public final class CassandraProvider implements StoreProvider {
     private static final String KEYSPACE = "muster.persistence.cassandra.keyspace";
 

@@ -9,7 +9,8 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 /**
  * One kind of store, as a node sees it. Every {@code config} is the root configuration of the node's actor system.
  *
- * <p>All drivers are optional dependencies. An implementation must therefore load without its driver, and only {@link #check}, {@link #serve}, {@link #storeOf} and {@link #whyWritesAreUnfenced} may use it.
+ * <p>All drivers are optional dependencies. An implementation must therefore load without its driver, and only
+ * {@link #check}, {@link #serve}, {@link #storeOf} and {@link #whyWritesAreUnfenced} may use it.
  */
 public interface StoreProvider {
     /** Returns the value of {@code muster.store}, which also names the store's settings and its Maven artifact. */
@@ -51,7 +52,10 @@ public interface StoreProvider {
     /** Returns the store of an actor system, and opens it on first use. */
     Store storeOf(ClassicActorSystemProvider system);
 
-    /** Returns how many recoveries may call the store at once without the plugins' actors, or 0 if entities must use those. */
+    /**
+     * Returns how many recoveries may call the store at once without the plugins' actors, or 0 if entities must use
+     * those.
+     */
     default int maxDirectRecoveries(Config config) {
         return Integer.MAX_VALUE;
     }

@@ -10,7 +10,8 @@ import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteOpenMode;
 
 /**
- * A journal file that no other connection has open or can open until {@link #close}. The operating system releases the lock if the process dies. Not thread safe.
+ * A journal file that no other connection has open or can open until {@link #close}. The operating system releases the
+ * lock if the process dies. Not thread safe.
  */
 public final class LockedJournal implements AutoCloseable {
     private static final int BUSY_TIMEOUT_MILLIS = 250;
@@ -32,7 +33,8 @@ public final class LockedJournal implements AutoCloseable {
     /**
      * Opens and locks an existing file. It does not upgrade an older format.
      *
-     * @throws IllegalStateException if the file is in use or is not a journal of the current format; the message gives the cause and the remedy
+     * @throws IllegalStateException if the file is in use or is not a journal of the current format; the message gives
+     *     the cause and the remedy
      */
     public static LockedJournal open(Path file) {
         SQLiteConfig config = new SQLiteConfig();

@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Keeps nodes from continuing on a journal file whose data has moved to another store. A retired file has triggers that reject every write with a notice. Unlike a flag, they also stop earlier releases, and they leave the data readable for checks and backups.
+ * Keeps nodes from continuing on a journal file whose data has moved to another store. A retired file has triggers that
+ * reject every write with a notice. Unlike a flag, they also stop earlier releases, and they leave the data readable
+ * for checks and backups.
  */
 final class Retirement {
     /** Returns the definition of one trigger if the file is retired, and no row otherwise. */

@@ -78,7 +78,10 @@ final class SqliteEntityJournal implements EntityJournal {
         fence = fence.max(after);
     }
 
-    /** Deletes an event and all earlier ones. Each batch has its own transaction, so that other writers can run in between. Completes with true or fails. */
+    /**
+     * Deletes an event and all earlier ones. Each batch has its own transaction, so that other writers can run in
+     * between. Completes with true or fails.
+     */
     private CompletableFuture<Boolean> deleteInBatchesOrFail(
             EventFence held, long toSequenceNr, EventTable.DeletionPlan plan) {
         return file.write(db -> {

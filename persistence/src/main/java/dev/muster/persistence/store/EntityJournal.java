@@ -9,9 +9,12 @@ import java.util.function.Consumer;
 import org.apache.pekko.persistence.PersistentRepr;
 
 /**
- * One writer's handle on the events of a persistence id. It remembers the fence that it has acquired and the highest sequence number that it has seen committed. Thread safe.
+ * One writer's handle on the events of a persistence id. It remembers the fence that it has acquired and the highest
+ * sequence number that it has seen committed. Thread safe.
  *
- * <p>A write or a deletion fails with {@link FencedException} if another handle has acquired the fence since, and with {@link UnknownOutcomeException} if the store cannot tell whether it was applied. A handle that has never acquired the fence can write only to an id whose fence nobody has acquired.
+ * <p>A write or a deletion fails with {@link FencedException} if another handle has acquired the fence since, and with
+ * {@link UnknownOutcomeException} if the store cannot tell whether it was applied. A handle that has never acquired the
+ * fence can write only to an id whose fence nobody has acquired.
  */
 public interface EntityJournal {
     /**
@@ -29,14 +32,16 @@ public interface EntityJournal {
     CompletableFuture<Long> acquireFence(long fromSequenceNr);
 
     /**
-     * Acquires the fence and, in the same call if the store can, looks for snapshots under the persistence id and one other id. A new entity then needs no further call before its first write.
+     * Acquires the fence and, in the same call if the store can, looks for snapshots under the persistence id and one
+     * other id. A new entity then needs no further call before its first write.
      */
     default CompletableFuture<Contents> acquireFenceAndLookForSnapshots(String otherSnapshotId) {
         return acquireFence(1).thenApply(highest -> new Contents(highest, true));
     }
 
     /**
-     * Passes the events in an inclusive range to a consumer, in order, after the fence has been acquired. Fails with a {@link NoSuchElementException} if some of them were deleted in favor of a newer snapshot than the caller has.
+     * Passes the events in an inclusive range to a consumer, in order, after the fence has been acquired. Fails with a
+     * {@link NoSuchElementException} if some of them were deleted in favor of a newer snapshot than the caller has.
      */
     CompletableFuture<?> replay(
             long fromSequenceNr, long toSequenceNr, long maxEvents, Consumer<PersistentRepr> consumer);
@@ -45,7 +50,8 @@ public interface EntityJournal {
     CompletableFuture<?> append(List<SerializedEvent> events);
 
     /**
-     * Deletes the events up to a sequence number. A number above the highest stored one, other than {@code Long.MAX_VALUE}, also makes future events continue after that number; this is how an entity is erased.
+     * Deletes the events up to a sequence number. A number above the highest stored one, other than
+     * {@code Long.MAX_VALUE}, also makes future events continue after that number; this is how an entity is erased.
      */
     CompletableFuture<?> deleteTo(long sequenceNr);
 }

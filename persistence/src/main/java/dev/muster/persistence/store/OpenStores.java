@@ -10,7 +10,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
- * The stores that one actor system has opened, at most one of each kind. They stay open until the system terminates. Thread safe.
+ * The stores that one actor system has opened, at most one of each kind. They stay open until the system terminates.
+ * Thread safe.
  */
 public final class OpenStores implements Extension {
     private static final Id ID = new Id();

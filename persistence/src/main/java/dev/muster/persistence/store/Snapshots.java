@@ -7,7 +7,8 @@ import org.apache.pekko.persistence.SnapshotMetadata;
 import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 
 /**
- * The snapshots in a store. They need no fence: a snapshot covers only acknowledged events, so even a stale owner saves a state that was correct at its sequence number.
+ * The snapshots in a store. They need no fence: a snapshot covers only acknowledged events, so even a stale owner saves
+ * a state that was correct at its sequence number.
  */
 public interface Snapshots {
     /** Returns the matching snapshot with the highest sequence number, if there is one. */

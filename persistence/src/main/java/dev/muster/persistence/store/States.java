@@ -5,15 +5,18 @@ import dev.muster.persistence.RevisionConflictException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The durable states in a store. Deleting a state keeps its fence and its revision, so that revisions continue and a stale writer cannot restore the state.
+ * The durable states in a store. Deleting a state keeps its fence and its revision, so that revisions continue and a
+ * stale writer cannot restore the state.
  */
 public interface States {
     /**
      * What a writer holds after it has read a state.
      *
      * @param epoch the number of times that the fence has been acquired
-     * @param owner a random number that tells apart two holders of the same epoch, which a failover to an outdated replica can produce; 0 on stores that cannot fail over in this way
-     * @param revision the highest revision that the store has returned or acknowledged to this writer. If the store later has a lower one, it has lost writes
+     * @param owner a random number that tells apart two holders of the same epoch, which a failover to an outdated
+     *     replica can produce; 0 on stores that cannot fail over in this way
+     * @param revision the highest revision that the store has returned or acknowledged to this writer. If the store
+     *     later has a lower one, it has lost writes
      */
     record Fence(long epoch, long owner, long revision) {
         /** The fence of a writer that has not read the state. It is valid until someone else reads it. */
@@ -32,7 +35,8 @@ public interface States {
     CompletableFuture<FencedState> acquireFence(String persistenceId);
 
     /**
-     * Replaces the state, or deletes it if {@code state} is absent. Fails with {@link FencedException} unless the fence is still held, and with {@link RevisionConflictException} unless {@code revision} is the stored one plus one.
+     * Replaces the state, or deletes it if {@code state} is absent. Fails with {@link FencedException} unless the fence
+     * is still held, and with {@link RevisionConflictException} unless {@code revision} is the stored one plus one.
      */
     CompletableFuture<?> write(String persistenceId, Fence held, long revision, SerializedValue state);
 

@@ -1,4 +1,6 @@
-/** The interface that the SQLite, PostgreSQL and Cassandra stores implement, and the serialized values that cross it. */
+/**
+ * The interface that the SQLite, PostgreSQL and Cassandra stores implement, and the serialized values that cross it.
+ */
 @NullMarked
 package dev.muster.persistence.store;
 

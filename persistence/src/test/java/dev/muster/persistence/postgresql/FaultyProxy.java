@@ -14,7 +14,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
-/** A loopback proxy in front of a test server that breaks the connection of one statement. New connections then wait for {@link #allowReconnect}. */
+/**
+ * A loopback proxy in front of a test server that breaks the connection of one statement. New connections then wait for
+ * {@link #allowReconnect}.
+ */
 final class FaultyProxy implements AutoCloseable {
     enum Fault {
         /** The server commits, and its response is lost. */

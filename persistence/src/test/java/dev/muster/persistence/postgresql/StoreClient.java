@@ -153,7 +153,10 @@ final class StoreClient implements AutoCloseable {
         return EventLog.of(system).events(type, Slices.ALL, after).take(count).runWith(Sink.seq(), system);
     }
 
-    /** Returns a live collection of a type's events. After a failure it continues from the last offset, as a consumer does. */
+    /**
+     * Returns a live collection of a type's events. After a failure it continues from the last offset, as a consumer
+     * does.
+     */
     Queue<EntityEvent<Object>> follow(String type) {
         Queue<EntityEvent<Object>> events = new ConcurrentLinkedQueue<>();
         AtomicReference<EventOffset> offset = new AtomicReference<>(EventOffset.START);

@@ -20,7 +20,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 
-/** Appends unique events to a few entities without pause, recovers an entity after each failure, and remembers every outcome. */
+/**
+ * Appends unique events to a few entities without pause, recovers an entity after each failure, and remembers every
+ * outcome.
+ */
 final class WriteLoad implements AutoCloseable {
     private static final int ENTITIES = 8;
 

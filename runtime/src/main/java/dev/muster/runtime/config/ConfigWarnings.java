@@ -68,7 +68,9 @@ public final class ConfigWarnings {
         return warnings;
     }
 
-    /** Returns a warning if PostgreSQL is configured but not selected. It names keys only, because values may be secret. */
+    /**
+     * Returns a warning if PostgreSQL is configured but not selected. It names keys only, because values may be secret.
+     */
     public static List<String> forUnusedPostgresqlSettings(
             NodeSettings settings, Config merged, boolean hasDataSource) {
         if (settings.storage().store() == NodeSettings.Storage.Store.POSTGRESQL) {

@@ -5,7 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Verifies that two nodes use the same store, and not copies of it, which would have the same identity. One node writes a marker to its store, and the other looks for the marker in its own. Thread safe.
+ * Verifies that two nodes use the same store, and not copies of it, which would have the same identity. One node writes
+ * a marker to its store, and the other looks for the marker in its own. Thread safe.
  *
  * @param store this node's store
  * @param remedy what an operator should do if the stores differ

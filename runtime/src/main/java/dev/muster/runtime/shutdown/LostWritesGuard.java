@@ -10,7 +10,9 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.cluster.Cluster;
 
 /**
- * Stops a node whose store has lost acknowledged writes. Its entities and its view of the cluster are ahead of the store, and the store rejects every request, so a hand-off could not finish. The node downs itself instead. Thread safe.
+ * Stops a node whose store has lost acknowledged writes. Its entities and its view of the cluster are ahead of the
+ * store, and the store rejects every request, so a hand-off could not finish. The node downs itself instead. Thread
+ * safe.
  */
 public final class LostWritesGuard {
     private final CompletableFuture<String> reason = new CompletableFuture<>();

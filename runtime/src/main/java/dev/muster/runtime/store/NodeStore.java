@@ -22,7 +22,8 @@ import org.apache.pekko.actor.setup.Setup;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store that a node is configured with. {@link #providerOf} is the only place that chooses among the stores. The node's actor system carries this object in its setup. Thread safe.
+ * The store that a node is configured with. {@link #providerOf} is the only place that chooses among the stores. The
+ * node's actor system carries this object in its setup. Thread safe.
  */
 public final class NodeStore extends Setup {
     private final StoreProvider provider;

@@ -29,7 +29,8 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 
 /**
- * Connects event-sourced entities to the node's store without an actor in between. An entity acquires its fence first, and loads snapshots and events only if that call has found any.
+ * Connects event-sourced entities to the node's store without an actor in between. An entity acquires its fence first,
+ * and loads snapshots and events only if that call has found any.
  */
 final class StoreJournals implements EntityJournals {
     private final DirectAccess store;
@@ -94,7 +95,9 @@ final class StoreJournals implements EntityJournals {
                                         : failWithReason(failure, replayTimeout, "recovery-event-timeout"));
     }
 
-    /** Adds a message to an expired timeout. The store's own failures arrive wrapped, so they are never taken for one. */
+    /**
+     * Adds a message to an expired timeout. The store's own failures arrive wrapped, so they are never taken for one.
+     */
     private static <T> CompletableFuture<T> failWithReason(Throwable failure, Duration timeout, String setting) {
         return CompletableFuture.failedFuture(
                 failure instanceof TimeoutException

@@ -36,8 +36,8 @@ public final class Demo {
      * are invalid or another demo is using the same directory.
      *
      * @param arguments {@code --script} runs the scripted check instead of reading keys, {@code --fresh} deletes the
-     *     data of earlier runs, {@code --network MODE} selects how partitions are made, and {@code --store postgresql} or
-     *     {@code --store cassandra} uses a private server instead of SQLite
+     *     data of earlier runs, {@code --network MODE} selects how partitions are made, and {@code --store postgresql}
+     *     or {@code --store cassandra} uses a private server instead of SQLite
      * @throws Exception if an unexpected error occurs, such as an I/O failure
      */
     public static void main(String[] arguments) throws Exception {

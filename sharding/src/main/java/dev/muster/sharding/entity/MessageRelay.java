@@ -231,7 +231,10 @@ final class MessageRelay {
         }
     }
 
-    /** Returns whether an outbox message or a settlement query is awaiting its reply, which passivation would lose. Thread safe; the result may be stale. */
+    /**
+     * Returns whether an outbox message or a settlement query is awaiting its reply, which passivation would lose.
+     * Thread safe; the result may be stale.
+     */
     boolean isSending() {
         Outbox outbox = tracker.outbox();
         Inbox inbox = tracker.inbox();

@@ -10,7 +10,9 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 
 /**
- * One entity instance's access to its events and snapshots. A recovery calls {@link #loadSnapshots} and then {@link #replay}, once each. One of the two acquires the journal fence, which locks out the previous owner. The recovery counts toward the limit on concurrent recoveries until its replay has ended or the session is closed.
+ * One entity instance's access to its events and snapshots. A recovery calls {@link #loadSnapshots} and then
+ * {@link #replay}, once each. One of the two acquires the journal fence, which locks out the previous owner. The
+ * recovery counts toward the limit on concurrent recoveries until its replay has ended or the session is closed.
  *
  * <p>Nothing blocks, and every future completes in bounded time, on any thread.
  */
@@ -19,22 +21,31 @@ public interface JournalSession {
     CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId);
 
     /**
-     * Passes the entries from a sequence number on to a consumer, in order, and returns the highest number ever used. The consumer may throw {@link CancellationException} to end the replay early. Fails with a {@link NoSuchElementException} if some of the entries were deleted in favor of a snapshot that {@link #loadSnapshots} did not find.
+     * Passes the entries from a sequence number on to a consumer, in order, and returns the highest number ever used.
+     * The consumer may throw {@link CancellationException} to end the replay early. Fails with a
+     * {@link NoSuchElementException} if some of the entries were deleted in favor of a snapshot that
+     * {@link #loadSnapshots} did not find.
      */
     default CompletableFuture<Long> replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
         return replay(fromSequenceNr, consumer, CompletableFuture.completedFuture(true));
     }
 
-    /** Replays to a consumer that buffers the entries. The recovery counts as in progress until {@code applied} completes. */
+    /**
+     * Replays to a consumer that buffers the entries. The recovery counts as in progress until {@code applied}
+     * completes.
+     */
     CompletableFuture<Long> replay(
             long fromSequenceNr, Consumer<PersistentRepr> consumer, CompletableFuture<?> applied);
 
     /**
-     * Stores entries atomically under consecutive numbers. At most one such write is in progress. It fails with {@link RejectedWriteException} if nothing was stored and the fence is still held.
+     * Stores entries atomically under consecutive numbers. At most one such write is in progress. It fails with
+     * {@link RejectedWriteException} if nothing was stored and the fence is still held.
      */
     CompletableFuture<?> append(long firstSequenceNr, List<?> payloads);
 
-    /** Deletes the entries up to a sequence number. Later entries follow that number even if it has not been used yet. */
+    /**
+     * Deletes the entries up to a sequence number. Later entries follow that number even if it has not been used yet.
+     */
     CompletableFuture<?> deleteTo(long sequenceNr);
 
     /** Saves a snapshot, with the current time as its timestamp. */

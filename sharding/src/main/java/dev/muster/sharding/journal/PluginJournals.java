@@ -169,7 +169,10 @@ public final class PluginJournals implements EntityJournals {
             }
         }
 
-        /** A command either precedes the actor's stop, which then fails it, or is not sent. Otherwise it would never complete. */
+        /**
+         * A command either precedes the actor's stop, which then fails it, or is not sent. Otherwise it would never
+         * complete.
+         */
         private synchronized CompletableFuture<Long> send(JournalClientActor.Command command) {
             if (isClosed) {
                 return CompletableFuture.failedFuture(new CancellationException("the journal session is closed"));

@@ -18,7 +18,9 @@ public final class RecoveryLimiter {
     private final Executor executor;
     private int permits;
 
-    /** Takes the limit from {@code pekko.persistence.max-concurrent-recoveries}, and lowers it to {@code maxPermits}. */
+    /**
+     * Takes the limit from {@code pekko.persistence.max-concurrent-recoveries}, and lowers it to {@code maxPermits}.
+     */
     public RecoveryLimiter(ActorSystem system, int maxPermits) {
         this.executor = system.dispatcher();
         this.permits = Math.max(

@@ -6,7 +6,8 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.PersistentRepr;
 
 /**
- * Creates the writer IDs that Pekko stores with each event. Its replay filter takes an ID that reappears after another one for a second writer, so every recovery needs a new one. A counter is cheaper than a random UUID.
+ * Creates the writer IDs that Pekko stores with each event. Its replay filter takes an ID that reappears after another
+ * one for a second writer, so every recovery needs a new one. A counter is cheaper than a random UUID.
  */
 public final class WriterIds {
     private static final String PREFIX = Long.toHexString(UUID.randomUUID().getLeastSignificantBits()) + "-";

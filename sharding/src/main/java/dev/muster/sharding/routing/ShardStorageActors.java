@@ -12,8 +12,9 @@ import org.apache.pekko.actor.TimerScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the children of a shard's owner actor, which connect the shard to the store: the list of remembered entities and the wake-up schedule. The owner actor passes the messages
- * that it does not handle itself to {@link #tryHandle}. Not thread safe.
+ * Manages the children of a shard's owner actor, which connect the shard to the store: the list of remembered entities
+ * and the wake-up schedule. The owner actor passes the messages that it does not handle itself to {@link #tryHandle}.
+ * Not thread safe.
  */
 public final class ShardStorageActors {
     private static final Duration REMEMBERED_ENTITIES_RESTART_DELAY = Duration.ofSeconds(1);

@@ -21,7 +21,10 @@ public interface EntityStorage {
 
     /** The entity that this storage belongs to, and that receives its results. Thread safe. */
     interface Client extends RunningEntity {
-        /** Enqueues a {@link Report} or a {@link Continuation} in the entity's mailbox. Returns false if the mailbox is closed. */
+        /**
+         * Enqueues a {@link Report} or a {@link Continuation} in the entity's mailbox. Returns false if the mailbox is
+         * closed.
+         */
         boolean tell(Object message);
     }
 

@@ -90,7 +90,10 @@ final class EventRecovery {
         }
     }
 
-    /** Aborts the recovery if it is, or turns out to be, a long replay, because it would delay a shard hand-off. The next owner continues from the last snapshot. */
+    /**
+     * Aborts the recovery if it is, or turns out to be, a long replay, because it would delay a shard hand-off. The
+     * next owner continues from the last snapshot.
+     */
     void abortIfLongReplay() {
         isStopRequested = true;
         if (isLongReplay) {

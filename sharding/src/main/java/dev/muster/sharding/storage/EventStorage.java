@@ -17,9 +17,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores an event-sourced entity's events. {@link EventRecovery} loads them, and {@link SnapshotWriter} saves the snapshots and deletes what they replace.
+ * Stores an event-sourced entity's events. {@link EventRecovery} loads them, and {@link SnapshotWriter} saves the
+ * snapshots and deletes what they replace.
  *
- * <p>The three classes are not thread safe. They run as part of the entity's activation: each result of the journal returns through its mailbox, as a {@link Continuation} or a {@link Report}. So an entity needs no actor, and the user's {@code apply} and upcasts run on the entity threads.
+ * <p>The three classes are not thread safe. They run as part of the entity's activation: each result of the journal
+ * returns through its mailbox, as a {@link Continuation} or a {@link Report}. So an entity needs no actor, and the
+ * user's {@code apply} and upcasts run on the entity threads.
  */
 final class EventStorage implements EntityStorage {
     private final Client entity;
@@ -84,7 +87,8 @@ final class EventStorage implements EntityStorage {
     }
 
     /**
-     * Deletes the events first, because the journal does that atomically and only for the owner. From then on the entity counts as erased, and any snapshot left behind belongs to an earlier generation.
+     * Deletes the events first, because the journal does that atomically and only for the owner. From then on the
+     * entity counts as erased, and any snapshot left behind belongs to an earlier generation.
      */
     @Override
     public void erase() {

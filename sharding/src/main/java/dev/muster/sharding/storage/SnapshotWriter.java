@@ -71,7 +71,8 @@ final class SnapshotWriter {
     }
 
     /**
-     * Catches up after a recovery: saves a snapshot if one is due or belongs in the first slot, and deletes those of another release if they are no longer needed.
+     * Catches up after a recovery: saves a snapshot if one is due or belongs in the first slot, and deletes those of
+     * another release if they are no longer needed.
      */
     void afterRecovery(EntityStorage.Instance instance, long sequenceNr, boolean isFromCurrentSchema) {
         boolean isChangingSlot = shouldReturnToFirstSlot();
@@ -172,7 +173,9 @@ final class SnapshotWriter {
     }
 
     /**
-     * Deletes events that a snapshot has made unnecessary. The more events are kept, the longer a journal may take to find the first of them, so they are deleted in batches of a tenth of the number kept. Nothing is deleted during a rollout, because the other release may have to rebuild its state from the events.
+     * Deletes events that a snapshot has made unnecessary. The more events are kept, the longer a journal may take to
+     * find the first of them, so they are deleted in batches of a tenth of the number kept. Nothing is deleted during a
+     * rollout, because the other release may have to rebuild its state from the events.
      */
     private void deleteEventsIfDue(long deletableTo) {
         long to = EntityGenerations.adjustDeletionLimit(deletableTo);

@@ -8,7 +8,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Fails futures that take too long, but no sooner than after {@link #SWEEP_MILLIS}. Every store operation has a timeout, and almost none expires, so adding one must be cheap: {@link CompletableFuture#orTimeout} takes a lock twice and often wakes a thread. Thread safe.
+ * Fails futures that take too long, but no sooner than after {@link #SWEEP_MILLIS}. Every store operation has a
+ * timeout, and almost none expires, so adding one must be cheap: {@link CompletableFuture#orTimeout} takes a lock twice
+ * and often wakes a thread. Thread safe.
  */
 final class CoarseTimeouts {
     private static final long SWEEP_MILLIS = 50;

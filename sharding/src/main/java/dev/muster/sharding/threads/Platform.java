@@ -25,7 +25,9 @@ public interface Platform {
 
     Instant now();
 
-    /** Returns how long code that waits for a wall-clock time may sleep before it checks whether the clock has jumped. */
+    /**
+     * Returns how long code that waits for a wall-clock time may sleep before it checks whether the clock has jumped.
+     */
     Duration clockCheckInterval();
 
     /** Returns a generator that only the calling thread may use. */

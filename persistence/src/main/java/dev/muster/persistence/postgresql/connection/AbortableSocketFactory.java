@@ -6,7 +6,9 @@ import java.net.Socket;
 import javax.net.SocketFactory;
 
 /**
- * Creates sockets that can be closed while a write is blocked. Without a linger time, closing a TLS socket waits for that write, which lasts many minutes if the server has vanished. The driver instantiates this class by name, and calls only the first method.
+ * Creates sockets that can be closed while a write is blocked. Without a linger time, closing a TLS socket waits for
+ * that write, which lasts many minutes if the server has vanished. The driver instantiates this class by name, and
+ * calls only the first method.
  */
 public final class AbortableSocketFactory extends SocketFactory {
     @Override

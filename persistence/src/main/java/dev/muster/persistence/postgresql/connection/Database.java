@@ -24,9 +24,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * A node's connections to PostgreSQL, each with a thread of its own. They form five groups, so that a flood of one kind of work cannot delay another. Thread safe.
+ * A node's connections to PostgreSQL, each with a thread of its own. They form five groups, so that a flood of one kind
+ * of work cannot delay another. Thread safe.
  *
- * <p>Every new connection must lead to the same store and find all writes that this node has seen acknowledged; see {@link WriteCounter}. Once writes are known to be lost, every request fails, because the node's entities and its view of the cluster are ahead of the store.
+ * <p>Every new connection must lead to the same store and find all writes that this node has seen acknowledged; see
+ * {@link WriteCounter}. Once writes are known to be lost, every request fails, because the node's entities and its view
+ * of the cluster are ahead of the store.
  */
 public final class Database implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Database.class);
@@ -218,7 +221,9 @@ public final class Database implements AutoCloseable {
         }
     }
 
-    /** Fails all requests, and records the loss before the node stops, so that a supervisor's restart cannot hide it. */
+    /**
+     * Fails all requests, and records the loss before the node stops, so that a supervisor's restart cannot hide it.
+     */
     void onWritesLost() {
         String message = SqlErrors.describeLoss(settings);
         StoreFault found = new StoreFault(StoreFault.Kind.DAMAGED, message);

@@ -6,14 +6,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A statement that serves many requests in one round trip. It must be safe to repeat, because it is sent again whenever its outcome is unknown.
+ * A statement that serves many requests in one round trip. It must be safe to repeat, because it is sent again whenever
+ * its outcome is unknown.
  *
  * @param <A> the argument of one request
  * @param <R> the result of one request
  */
 public interface Operation<A, R> {
     /**
-     * Runs the statement and decides the outcome of each request. A request that it leaves undecided, for example because its row was locked, is sent again after a short delay.
+     * Runs the statement and decides the outcome of each request. A request that it leaves undecided, for example
+     * because its row was locked, is sent again after a short delay.
      */
     void execute(Session session, List<Request<A, R>> batch) throws SQLException;
 
@@ -26,7 +28,10 @@ public interface Operation<A, R> {
         return 0;
     }
 
-    /** Names the data for an {@link UnknownOutcomeException}, or returns null if the caller need not know whether a failed request was applied. */
+    /**
+     * Names the data for an {@link UnknownOutcomeException}, or returns null if the caller need not know whether a
+     * failed request was applied.
+     */
     default @Nullable String describeWrite(A argument) {
         return null;
     }

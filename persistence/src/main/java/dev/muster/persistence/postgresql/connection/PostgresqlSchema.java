@@ -60,7 +60,8 @@ public final class PostgresqlSchema {
     }
 
     /**
-     * Checks that the tables have this release's format and that the user may change their rows, after creating them if they are missing and {@code mayCreate} is set. Several nodes may do this at once.
+     * Checks that the tables have this release's format and that the user may change their rows, after creating them if
+     * they are missing and {@code mayCreate} is set. Several nodes may do this at once.
      */
     public static StoreRow open(Connection connection, String schema, boolean mayCreate) throws SQLException {
         if (!exists(connection, schema)) {

@@ -5,7 +5,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One caller's part of an {@link Operation}. Its outcome reaches the caller after the whole statement has succeeded. */
+/**
+ * One caller's part of an {@link Operation}. Its outcome reaches the caller after the whole statement has succeeded.
+ */
 public final class Request<A, R> {
     private final Operation<A, R> operation;
     private final A argument;

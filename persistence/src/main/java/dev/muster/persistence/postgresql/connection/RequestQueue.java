@@ -14,7 +14,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that wait for a group of connections. A free {@link Worker} takes all queued requests of one operation, so batches grow with the load and a lone request waits for no timer. Operations take turns. Thread safe.
+ * The requests that wait for a group of connections. A free {@link Worker} takes all queued requests of one operation,
+ * so batches grow with the load and a lone request waits for no timer. Operations take turns. Thread safe.
  */
 public final class RequestQueue {
     private static final int MAX_QUEUED_REQUESTS = 100_000;

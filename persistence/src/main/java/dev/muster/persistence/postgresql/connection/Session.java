@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PSQLWarning;
 
 /**
- * One thread's connection. Every call is one round trip and one transaction, and leaves no state in the server's session, so a pooler may sit in between. SQL is written for the schema {@code muster}.
+ * One thread's connection. Every call is one round trip and one transaction, and leaves no state in the server's
+ * session, so a pooler may sit in between. SQL is written for the schema {@code muster}.
  */
 public final class Session {
     private final Connection connection;
@@ -47,7 +48,9 @@ public final class Session {
         return values;
     }
 
-    /** Calls a function that writes. Its first two parameters, which it passes to {@code count_write}, are bound here. */
+    /**
+     * Calls a function that writes. Its first two parameters, which it passes to {@code count_write}, are bound here.
+     */
     public void write(String sql, List<?> arguments, RowHandler handler) throws SQLException {
         if (counter.needsNewRow()) {
             WriteCounter.Count previous = counter.lastAcknowledged();
@@ -105,7 +108,10 @@ public final class Session {
         }
     }
 
-    /** If the wait for a synchronous standby is canceled, the server reports success with only a warning, although a failover could still lose the commit. */
+    /**
+     * If the wait for a synchronous standby is canceled, the server reports success with only a warning, although a
+     * failover could still lose the commit.
+     */
     private static void requireReplicated(@Nullable SQLWarning first) throws SQLException {
         for (SQLWarning warning = first; warning != null; warning = warning.getNextWarning()) {
             if (warning instanceof PSQLWarning fromServer

@@ -45,7 +45,10 @@ public final class SqlErrors {
         return state.matches("(2[123]|54|XX)...") || state.equals(UNKNOWN_OFFSET) ? Category.DATA : Category.SERVER;
     }
 
-    /** Returns whether a failed statement certainly had no effect. A server that reports an error and then disconnects, as it does when it cannot write its log, may have committed. */
+    /**
+     * Returns whether a failed statement certainly had no effect. A server that reports an error and then disconnects,
+     * as it does when it cannot write its log, may have committed.
+     */
     static boolean wasRolledBack(SQLException error) {
         for (SQLException next = error; next != null; next = next.getNextException()) {
             if (categoryOf(next) == Category.CONNECTION) {

@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A thread with one connection, which it opens on demand and gives up when it has been idle for a minute.
  *
- * <p>If the connection fails, the worker sends the same batch on a new one until the requests expire, so a short outage or a failover reaches no caller. It never cancels a statement, because canceling a commit that waits for a standby would make it look successful. It abandons the connection instead.
+ * <p>If the connection fails, the worker sends the same batch on a new one until the requests expire, so a short outage
+ * or a failover reaches no caller. It never cancels a statement, because canceling a commit that waits for a standby
+ * would make it look successful. It abandons the connection instead.
  */
 final class Worker {
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
@@ -78,7 +80,10 @@ final class Worker {
         return currentBatch;
     }
 
-    /** Ends a statement that has run for too long. The socket's timeout covers only reads, but a write to a server that has vanished blocks too. */
+    /**
+     * Ends a statement that has run for too long. The socket's timeout covers only reads, but a write to a server that
+     * has vanished blocks too.
+     */
     void abortIfStuck(long nowNanos, Duration limit) {
         Long sent = sentNanos;
         Session stuck = session;

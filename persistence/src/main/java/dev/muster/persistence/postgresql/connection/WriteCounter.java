@@ -6,13 +6,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Counts the transactions of one thread, in step with a row of the {@code writer} table.
  *
- * <p>A standby receives commits in order. A server that has each thread's last acknowledged transaction therefore has everything that this node was ever promised, and one that lacks it has lost writes. Neither the timeline nor the system identifier could prove that.
+ * <p>A standby receives commits in order. A server that has each thread's last acknowledged transaction therefore has
+ * everything that this node was ever promised, and one that lacks it has lost writes. Neither the timeline nor the
+ * system identifier could prove that.
  */
 final class WriteCounter {
     /** Rows that were not written for this long are removed when a node starts. */
     static final Duration ROW_RETENTION = Duration.ofDays(7);
 
-    /** How long a count is checked. It is far below {@link #ROW_RETENTION}, so a removed row never looks like a loss. */
+    /**
+     * How long a count is checked. It is far below {@link #ROW_RETENTION}, so a removed row never looks like a loss.
+     */
     private static final Duration MAX_AGE = Duration.ofDays(1);
 
     /** A writer's row, as it is after one of its transactions. */
