@@ -438,11 +438,18 @@ public final class KitHost<E extends Entity<E>> {
             return (node.isRunning() || cluster.runningNodes().isEmpty() ? node : node()).stuckWorkflows();
         }
 
-        /** Passes on the result of a pipe from before a restart, which keeps the test's stages alive. */
+        /** Takes over the result of a pipe from another thread, or from before a restart, which keeps it alive. */
         @Override
         public boolean tryRedirectPipeResult(Object message) {
-            if (node.isRunning()) {
+            if (node.isRunning() && cluster.isKitThread()) {
                 return false;
+            }
+            if (node.isRunning()) {
+                // Another thread must not use the mailbox. Until it had scheduled the entity, a request from the test
+                // would wait behind its message, and the kit would return without a reply.
+                enqueue(() ->
+                        findActivation().filter(active -> node.isRunning()).ifPresent(active -> active.tell(message)));
+                return true;
             }
             enqueue(() -> findActivation()
                     .filter(active -> knownErasureCount == erasureCount)

@@ -22,7 +22,7 @@ final class TemporalDevServer implements AutoCloseable {
 
     /** Starts the server without waiting for it. It stops when it is closed or this JVM exits. */
     TemporalDevServer() throws IOException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getByName(HOST))) {
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
         }
         directory = WorkDirectory.createTemporary("muster-bench-temporal");
