@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -140,6 +141,29 @@ class BlockingHandlersTest {
         database.close();
         assertThat(reply).succeedsWithin(PATIENCE);
         assertThat(database.arrived()).isEqualTo(1000);
+    }
+
+    @Test
+    void other_entities_reply_while_a_parallel_stream_blocks_in_a_pool_that_has_grown(@TempDir Path snapshots) {
+        try (ProgrammableNode fresh = ProgrammableNode.start(snapshots, TestNode.PATIENT);
+                Barrier stream = new Barrier()) {
+            fresh.entity("warm-up").await(new Note("stored"));
+            Executor pool = EntityThreads.of(fresh.kit().system()).executor();
+            try (Barrier earlier = new Barrier()) { // Only the largest tier has room for this many.
+                IntStream.range(0, 200).forEach(i -> pool.execute(earlier::block));
+                earlier.awaitArrivals(200);
+            }
+
+            fresh.entity("parallel-later").tell(run(entity -> {
+                IntStream.range(0, 1000).parallel().forEach(i -> stream.block());
+                return entity.done();
+            }));
+            stream.awaitArrivals(8);
+            patiently()
+                    .until(() -> !log.containing("[parallel-later] has blocked").isEmpty());
+
+            assertThat(fresh.notes("warm-up")).containsExactly("stored");
+        }
     }
 
     @Test

@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  * half of its threads are blocked, the next tier becomes current and takes over the queued tasks. Once the blocking has
  * ended, the pool steps back down. A tier starts threads only on demand, so an unused one costs nothing.
  *
+ * <p>A handler's parallel stream forks its subtasks into the current tier, and they move to the next one like any other
+ * task. The JDK splits a stream according to {@link ForkJoinPool#getParallelism}, so in a large tier a single stream
+ * would have enough subtasks to block every thread. All tiers therefore report the same small parallelism.
+ *
  * <p>{@link #execute} is thread safe. Only the watchdog calls {@link #adjustTier}.
  */
 final class EntityPool implements Executor {
@@ -32,12 +36,19 @@ final class EntityPool implements Executor {
     /** A fork-join pool replaces a thread that waits for a {@code CompletableFuture}, as {@code await} does. */
     private static final int MAX_SPARE_THREADS = 4096;
 
+    /** The JDK aims for four subtasks per thread, and halving a stream of known size can yield twice as many. */
+    private static final int MAX_SUBTASKS_PER_THREAD = 8;
+
     private final List<Tier> tiers = new ArrayList<>();
     private final Queue<ThreadProgress> threads = new ConcurrentLinkedQueue<>();
     private final AtomicInteger threadNumbers = new AtomicInteger();
     private final String name;
     private final ClassLoader classLoader;
     private final Executor afterShutdown;
+
+    /** Limits the subtasks of one stream to half of the largest tier. */
+    private final int streamParallelism;
+
     private volatile Tier current;
     private int highestUsedTier;
     private int calmSamples;
@@ -58,6 +69,7 @@ final class EntityPool implements Executor {
         this.name = name;
         this.classLoader = classLoader;
         this.afterShutdown = afterShutdown;
+        this.streamParallelism = Math.max(1, Math.min(minThreads, maxThreads / 2 / MAX_SUBTASKS_PER_THREAD));
         for (int size = minThreads; size < maxThreads; size *= GROWTH_FACTOR) {
             tiers.add(new Tier(tiers.size(), size, exceptionHandler));
         }
@@ -80,7 +92,7 @@ final class EntityPool implements Executor {
     }
 
     int currentTierSize() {
-        return current.getParallelism();
+        return current.size;
     }
 
     /** Returns whether any task waits for a thread. */
@@ -94,8 +106,7 @@ final class EntityPool implements Executor {
         int index = current.index;
         long blockedInCurrent =
                 blocked.stream().filter(thread -> thread.tier == index).count();
-        boolean fitsLowerTier =
-                index > 0 && blocked.size() <= tiers.get(index - 1).getParallelism() / GROWTH_FACTOR;
+        boolean fitsLowerTier = index > 0 && blocked.size() <= tiers.get(index - 1).size / GROWTH_FACTOR;
         calmSamples = fitsLowerTier ? calmSamples + 1 : 0;
         if (blockedInCurrent > currentTierSize() / 2 && index + 1 < tiers.size()) {
             current = tiers.get(index + 1);
@@ -119,6 +130,7 @@ final class EntityPool implements Executor {
 
     private final class Tier extends ForkJoinPool {
         private final int index;
+        private final int size;
 
         Tier(int index, int size, Thread.UncaughtExceptionHandler exceptionHandler) {
             super(
@@ -133,6 +145,13 @@ final class EntityPool implements Executor {
                     index == 0 ? 60 : 1, // Before JDK 22, only one idle thread ends per keep-alive time.
                     TimeUnit.SECONDS);
             this.index = index;
+            this.size = size;
+        }
+
+        /** Determines how finely parallel streams are split. The pool itself does not call this method. */
+        @Override
+        public int getParallelism() {
+            return streamParallelism;
         }
 
         void moveQueuedTasksTo(Tier target) {

@@ -5,14 +5,18 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.sharding.Barrier;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class EntityPoolTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -53,6 +57,30 @@ class EntityPoolTest {
 
         assertThat(pool.currentTierSize()).isEqualTo(2);
         database.awaitArrivals(100);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"8, 0", "8, 1", "8, 2", "8, 3", "64, 0", "64, 1"})
+    void a_parallel_stream_leaves_half_of_the_largest_tier_free(int minThreads, int tier) {
+        EntityPool grown = new EntityPool(
+                "grown", minThreads, 256, getClass().getClassLoader(), (thread, thrown) -> {}, Runnable::run);
+        for (int i = 0; i < tier; i++) {
+            grown.adjustTier(Collections.nCopies(256, new ThreadProgress(grown, i)));
+        }
+        AtomicInteger subtasks = new AtomicInteger();
+
+        try { // A stream creates one container for each subtask, and each subtask can block one thread.
+            assertThat(CompletableFuture.supplyAsync(
+                            () -> IntStream.range(0, 1000)
+                                    .parallel()
+                                    .collect(subtasks::incrementAndGet, (container, i) -> {}, (left, right) -> {}),
+                            grown))
+                    .succeedsWithin(PATIENCE);
+        } finally {
+            grown.shutdown();
+        }
+
+        assertThat(subtasks.get()).isBetween(minThreads, 128);
     }
 
     @Test
