@@ -8,8 +8,10 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.SnapshotSchemaChangeTest.Purse;
 import dev.muster.sharding.journal.JournalSession;
 import dev.muster.sharding.journal.JournalSetup;
+import dev.muster.sharding.journal.UnloadableSnapshot;
 import dev.muster.sharding.journal.WriterIds;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -97,6 +99,27 @@ class RecoveryStepsTest {
         host.ask("p", new Purse.Get());
 
         assertThat(second.deletedTo).isEmpty();
+    }
+
+    @Test
+    void an_unloadable_second_slot_fails_the_recovery_if_events_after_the_first_are_missing() {
+        ScriptedSession writer = new ScriptedSession(LongStream.rangeClosed(1, 1000));
+        SESSIONS.add(() -> writer);
+        newHost().ask("p", new Purse.Get());
+        List<SelectedSnapshot> found = UnloadableSnapshot.combine(
+                        CompletableFuture.completedFuture(Optional.of(writer.snapshots.get(0))),
+                        CompletableFuture.failedFuture(new IllegalStateException("damaged")),
+                        "Purse#2|p")
+                .join();
+        for (int attempt = 0; attempt < 2; attempt++) {
+            ScriptedSession session = new ScriptedSession(LongStream.of(2001));
+            session.snapshots.addAll(found);
+            SESSIONS.add(() -> session);
+        }
+
+        assertThatThrownBy(() -> host.ask("p", new Purse.Get()))
+                .hasMessageContaining("could not start: IllegalStateException: damaged");
+        assertThat(SESSIONS).as("both attempts ran").isEmpty();
     }
 
     @Test

@@ -5,6 +5,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.codec.SnapshotSchema;
 import dev.muster.sharding.codec.SnapshotSchema.Usability;
+import dev.muster.sharding.journal.UnloadableSnapshot;
 import dev.muster.sharding.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.threads.ThreadProgress;
 import java.util.ArrayList;
@@ -24,6 +25,10 @@ import org.slf4j.Logger;
  * all the required fields. If the missing events are only in an unusable snapshot, the entity fails to start, and no
  * data is lost. If no snapshot contains them, the store was damaged, and the entity starts without them. Snapshots of
  * an erased {@linkplain EntityGenerations generation} are ignored.
+ *
+ * <p>The second slot is ignored, even if the store cannot load it, as long as the first has a snapshot with the current
+ * schema and no events are missing. Otherwise a failed load fails the recovery, because that snapshot may be the only
+ * copy of deleted events.
  *
  * <p>Not thread safe; see {@link EventStorage}.
  */
@@ -105,6 +110,9 @@ final class EventRecovery {
         plan = found.isEmpty()
                 ? RecoveryPlan.ALL_EVENTS
                 : RecoveryPlan.of(evaluate(snapshotIds, found), isSecondAttempt);
+        if (isEnded) { // A snapshot that is needed could not be loaded.
+            return;
+        }
         replayedTo = plan.replayAfterNr();
         isLongReplay |= plan.unusedSnapshotsUpTo() - replayedTo >= LONG_HISTORY_EVENTS;
         if (isLongReplay && isStopRequested) {
@@ -118,11 +126,18 @@ final class EventRecovery {
         }
     }
 
-    /** Ignores the second slot if the snapshot in the first can be used as is. */
+    /**
+     * Ignores the second slot if the snapshot in the first can be used as is. Fails the recovery if the second is
+     * needed but could not be loaded.
+     */
     private List<Candidate> evaluate(List<String> snapshotIds, List<SelectedSnapshot> found) {
         List<Candidate> candidates = new ArrayList<>();
         for (SelectedSnapshot snapshot : found) {
             if (isSecondAttempt || candidates.isEmpty() || candidates.get(0).usability() != Usability.USABLE) {
+                if (snapshot.snapshot() instanceof UnloadableSnapshot unloadable) {
+                    fail(unloadable.cause());
+                    break;
+                }
                 SnapshotSlot slot = snapshot.metadata().persistenceId().equals(snapshotIds.get(0))
                         ? SnapshotSlot.FIRST
                         : SnapshotSlot.SECOND;
