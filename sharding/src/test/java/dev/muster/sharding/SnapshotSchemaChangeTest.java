@@ -205,6 +205,37 @@ class SnapshotSchemaChangeTest {
     }
 
     @Test
+    void an_unloadable_second_slot_is_ignored_if_the_first_is_usable() {
+        ReleaseHost<Purse> first = fill("spare", FORGETFUL, 20, 20);
+        first.ask("spare", new Purse.Add(3));
+        first.leave();
+        TestSnapshots.UNLOADABLE.add("Purse#2|spare");
+
+        assertThat(release(Purse.class, Purse::new, EVERY_TEN).ask("spare", new Purse.Get()))
+                .isEqualTo(new Purse.Content(23));
+    }
+
+    @Test
+    void an_unloadable_second_slot_fails_the_recovery_if_the_first_has_another_schema() {
+        fill("needed", EVERY_TEN, 20, 20);
+        TestSnapshots.UNLOADABLE.add("Purse#2|needed");
+
+        assertThatThrownBy(
+                        () -> release(Counting.class, Counting::new, EVERY_TEN).ask("needed", new Counting.Get()))
+                .hasMessageContaining("cannot load Purse#2|needed");
+    }
+
+    @Test
+    void an_unloadable_second_slot_fails_the_recovery_if_the_first_is_empty() {
+        fill("only", FORGETFUL, 20, 20);
+        TestSnapshots.forget("Purse|only");
+        TestSnapshots.UNLOADABLE.add("Purse#2|only");
+
+        assertThatThrownBy(() -> release(Purse.class, Purse::new, EVERY_TEN).ask("only", new Purse.Get()))
+                .hasMessageContaining("cannot load Purse#2|only");
+    }
+
+    @Test
     void recovery_proceeds_without_deleted_events_if_their_snapshot_is_lost() {
         ReleaseHost<Purse> first = fill("damaged", FORGETFUL, 20, 20);
         first.ask("damaged", new Purse.Add(3));

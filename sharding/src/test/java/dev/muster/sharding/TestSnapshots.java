@@ -32,6 +32,9 @@ public final class TestSnapshots extends SnapshotStore {
     /** The next load for each of these ids finds no snapshot; later loads behave normally. */
     static final Set<String> LATE = ConcurrentHashMap.newKeySet();
 
+    /** Every load for these ids fails. */
+    static final Set<String> UNLOADABLE = ConcurrentHashMap.newKeySet();
+
     private final Serialization serialization =
             SerializationExtension.get(context().system());
 
@@ -61,6 +64,9 @@ public final class TestSnapshots extends SnapshotStore {
 
     @Override
     public Future<Optional<SelectedSnapshot>> doLoadAsync(String id, SnapshotSelectionCriteria criteria) {
+        if (UNLOADABLE.contains(id)) {
+            return Futures.failed(new IllegalStateException("cannot load " + id));
+        }
         Map.Entry<Long, Row> newest = LATE.remove(id) ? null : rows(id).floorEntry(criteria.maxSequenceNr());
         return Futures.successful(
                 Optional.ofNullable(newest).map(Map.Entry::getValue).map(this::selected));

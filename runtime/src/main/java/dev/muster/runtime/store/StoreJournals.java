@@ -11,6 +11,7 @@ import dev.muster.sharding.journal.JournalSession;
 import dev.muster.sharding.journal.PluginJournals;
 import dev.muster.sharding.journal.RecoveryLimiter;
 import dev.muster.sharding.journal.RejectedWriteException;
+import dev.muster.sharding.journal.UnloadableSnapshot;
 import dev.muster.sharding.journal.WriterIds;
 import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
@@ -198,13 +199,10 @@ final class StoreJournals implements EntityJournals {
         }
 
         private CompletableFuture<List<SelectedSnapshot>> loadBoth(String firstId, String secondId) {
-            return limit(
-                    store.loadSnapshot(firstId)
-                            .thenCombine(
-                                    store.loadSnapshot(secondId),
-                                    (first, second) -> Stream.concat(first.stream(), second.stream())
-                                            .toList()),
-                    snapshotTimeout);
+            return UnloadableSnapshot.combine(
+                    limit(store.loadSnapshot(firstId), snapshotTimeout),
+                    limit(store.loadSnapshot(secondId), snapshotTimeout),
+                    secondId);
         }
     }
 }

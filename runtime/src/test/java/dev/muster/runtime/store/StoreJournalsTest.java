@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.sharding.journal.EntityJournals;
 import dev.muster.sharding.journal.JournalSession;
+import dev.muster.sharding.journal.UnloadableSnapshot;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 import org.apache.pekko.persistence.journal.EventAdapter;
 import org.apache.pekko.persistence.journal.EventSeq;
@@ -86,6 +88,26 @@ class StoreJournalsTest {
         }
 
         assertThat(open("a").loadSnapshots("a", "a2")).succeedsWithin(PATIENCE).isEqualTo(List.of());
+    }
+
+    @Test
+    void a_second_snapshot_that_cannot_be_loaded_does_not_hide_the_first() throws SQLException {
+        start("");
+        JournalSession writer = loaded("a");
+        writer.saveSnapshot(new SnapshotMetadata("a", 1, 0), "first").join();
+        writer.saveSnapshot(new SnapshotMetadata("a2", 2, 0), "second").join();
+        try (Connection file = connect();
+                Statement statement = file.createStatement()) {
+            assertThat(statement.executeUpdate(
+                            "UPDATE snapshot SET serializer_id = 987654 WHERE persistence_id = 'a2'"))
+                    .isOne();
+        }
+
+        List<SelectedSnapshot> found = open("a").loadSnapshots("a", "a2").join();
+
+        assertThat(found).hasSize(2);
+        assertThat(found.get(0).snapshot()).isEqualTo("first");
+        assertThat(found.get(1).snapshot()).isInstanceOf(UnloadableSnapshot.class);
     }
 
     /** Optional snapshots select the plugins, so this covers both kinds of session. */

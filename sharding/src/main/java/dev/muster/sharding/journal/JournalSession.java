@@ -17,7 +17,10 @@ import org.apache.pekko.persistence.SnapshotMetadata;
  * <p>Nothing blocks, and every future completes in bounded time, on any thread.
  */
 public interface JournalSession {
-    /** Returns the newest snapshot under each ID that has one, in this order. The first is the persistence ID. */
+    /**
+     * Returns the newest snapshot under each ID that has one, in this order. The first is the persistence ID. If the
+     * first has a snapshot and loading the second fails, an {@link UnloadableSnapshot} takes the place of the second.
+     */
     CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId);
 
     /**

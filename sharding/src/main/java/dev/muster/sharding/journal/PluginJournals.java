@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.PoisonPill;
@@ -112,11 +111,7 @@ public final class PluginJournals implements EntityJournals {
         @Override
         public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId) {
             return limiter.start(
-                    () -> loadSnapshot(firstId)
-                            .thenCombine(
-                                    loadSnapshot(secondId),
-                                    (first, second) -> Stream.concat(first.stream(), second.stream())
-                                            .toList()),
+                    () -> UnloadableSnapshot.combine(loadSnapshot(firstId), loadSnapshot(secondId), secondId),
                     recoveryEnded);
         }
 
