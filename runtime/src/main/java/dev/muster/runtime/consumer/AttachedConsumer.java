@@ -1,11 +1,14 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EntityEvent;
+import dev.muster.runtime.consumer.ConsumerShare.StatusReport;
 import dev.muster.runtime.consumer.LayoutElection.Vote;
 import java.time.Duration;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
@@ -24,6 +27,7 @@ final class AttachedConsumer<V> {
     private final Executor executor;
     private final ConsumerTarget<V> target;
     private final LongAdder failureCount = new LongAdder();
+    private final LongAdder skipCount = new LongAdder();
 
     AttachedConsumer(ConsumerDefinition<V> definition, ConsumerHost host) {
         this.definition = definition;
@@ -32,6 +36,10 @@ final class AttachedConsumer<V> {
         this.key = ShareId.consumerKey(definition.name(), typeName);
         this.executor = host.newExecutor(definition.name());
         this.target = definition.targetFactory().apply(host, executor);
+    }
+
+    String name() {
+        return definition.name();
     }
 
     ConsumerHost host() {
@@ -62,6 +70,22 @@ final class AttachedConsumer<V> {
 
     LongAdder failureCount() {
         return failureCount;
+    }
+
+    LongAdder skipCount() {
+        return skipCount;
+    }
+
+    /** Returns the reports of the shares that reply in time, by share number. The stage does not fail. */
+    CompletionStage<SortedMap<Integer, StatusReport>> collectAvailableReports(Duration timeout) {
+        SortedMap<Integer, StatusReport> reports = new ConcurrentSkipListMap<>();
+        return CompletableFuture.allOf(shareIds().stream()
+                        .map(shareId -> host.entity(ConsumerShare.class, shareId.entityId())
+                                .ask(new ConsumerShare.GetReport(), timeout)
+                                .thenAccept(report -> reports.put(shareId.index(), report))
+                                .toCompletableFuture())
+                        .toArray(CompletableFuture[]::new))
+                .handle((all, someMissing) -> reports);
     }
 
     List<ShareId> shareIds() {

@@ -6,6 +6,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.threads.Platform;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,9 @@ interface ConsumerHost {
     Executor newExecutor(String consumerName);
 
     LayoutElection newElection();
+
+    /** Returns why a skip must not be stored now: a release that would ignore it is running or may come back. */
+    Optional<String> whySkipsCannotBeStored();
 
     /**
      * Returns the name under which the events of an entity class are stored.

@@ -1,6 +1,7 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.wire.Unicode;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.runtime.consumer.LayoutElection.Vote;
@@ -12,10 +13,14 @@ import dev.muster.sharding.Wire;
 import dev.muster.sharding.threads.Drainable;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -35,6 +40,10 @@ import org.slf4j.Logger;
  *
  * <p>A failure stays in the status report until a retry gets past its cause: the target opens, the failing event is
  * handled, or the event log turns out to have no more events to handle.
+ *
+ * <p>To skip a failing event, the share first stores a record of the skip in its state, and then opens a new reader,
+ * which moves the offset past every event that has such a record. The record is thus the decision itself: after a crash
+ * or a hand-off, the next owner skips the same event, and no event is skipped without a record.
  */
 @Wire(ConsumerShare.TYPE_NAME)
 final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.OffsetState> implements Drainable {
@@ -53,6 +62,11 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
      */
     private static final int REPORTS_UNTIL_TIMEOUT = 30;
 
+    /** The records of skips are written with every offset, so their number and size are kept small. */
+    static final int MAX_RECORDED_SKIPS = 20;
+
+    private static final int MAX_SKIP_REASON_LENGTH = 200;
+
     private static final String RETRY_TIMER = "try again";
     private static final String REPORT_TIMER = "report";
 
@@ -64,27 +78,67 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         BACKING_OFF
     }
 
-    /** A failure, the phase in which it happened, and the key of the event that caused it, if any. */
-    private record Failure(Phase phase, @Nullable String eventKey, String reason) {}
+    /** The last failure and the phase in which it happened. */
+    private record Failure(Phase phase, Stall stall) {}
+
+    /** The details of a failure or of a step that hangs. See {@link StalledShare}. */
+    @Wire("Stall")
+    record Stall(Optional<EventRef> event, Instant since, int attempts, String reason) {
+        @Nullable
+        String eventKey() {
+            return event.map(EventRef::key).orElse(null);
+        }
+
+        /** Returns the reason together with the event's key. */
+        String describe() {
+            return event.map(failed -> "Failed to handle the event [" + failed.key() + "]: " + reason)
+                    .orElse(reason);
+        }
+    }
+
+    /** The record of a skip. It applies only in its own run, so that a reset offers the event again. */
+    @Wire("StoredSkip")
+    record StoredSkip(long run, SkippedEvent skipped) {}
 
     /**
      * The stored state of a share.
      *
      * @param offset the offset up to which events are handled; not used if the target stores offsets itself
      * @param run the run number, which starts at 1 and increases with every reset
+     * @param skips the latest skips, oldest first; missing from a state that an earlier version stored
      */
     @Wire("Progress")
-    record OffsetState(String offset, long run, boolean isPaused) {
+    record OffsetState(String offset, long run, boolean isPaused, List<StoredSkip> skips) {
+        OffsetState {
+            skips = Objects.requireNonNullElse(skips, List.of());
+        }
+
+        /** Adds a record. The one that this may evict is no longer needed, because its event is long past. */
+        OffsetState withSkip(SkippedEvent skipped) {
+            List<StoredSkip> latest =
+                    new ArrayList<>(skips.subList(Math.max(0, skips.size() + 1 - MAX_RECORDED_SKIPS), skips.size()));
+            latest.add(new StoredSkip(run, skipped));
+            return new OffsetState(offset, run, isPaused, List.copyOf(latest));
+        }
+
+        /** Returns the keys of the events that are skipped in the current run. */
+        Set<String> skippedKeys() {
+            return skips.stream()
+                    .filter(skip -> skip.run() == run)
+                    .map(skip -> skip.skipped().event().key())
+                    .collect(Collectors.toUnmodifiableSet());
+        }
+
         OffsetState withOffset(String newOffset) {
-            return new OffsetState(newOffset, run, isPaused);
+            return new OffsetState(newOffset, run, isPaused, skips);
         }
 
         OffsetState withPaused(boolean paused) {
-            return new OffsetState(offset, run, paused);
+            return new OffsetState(offset, run, paused, skips);
         }
 
         OffsetState resetToStart(long minRun) {
-            return new OffsetState(EventOffset.START.text(), Math.max(minRun, run + 1), isPaused);
+            return new OffsetState(EventOffset.START.text(), Math.max(minRun, run + 1), isPaused, skips);
         }
     }
 
@@ -93,9 +147,26 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
      *
      * @param waitingSince the time at which the next unhandled event was stored; empty if there is none
      * @param failure the reason why the share is stalled; empty if it is not
+     * @param stall the details of the failure; an earlier version sends neither these nor the skips
      */
     @Wire("Report")
-    record StatusReport(boolean isPaused, Optional<Instant> waitingSince, Optional<String> failure) {
+    record StatusReport(
+            boolean isPaused,
+            Optional<Instant> waitingSince,
+            Optional<String> failure,
+            Optional<Stall> stall,
+            List<StoredSkip> skips) {
+        StatusReport {
+            stall = Objects.requireNonNullElse(stall, Optional.empty());
+            skips = Objects.requireNonNullElse(skips, List.of());
+        }
+
+        Optional<StalledShare> toStalledShare(String consumerName, int share, Instant now) {
+            return stall.or(() -> failure.map(text -> new Stall(Optional.empty(), waitingSince.orElse(now), 0, text)))
+                    .map(found -> new StalledShare(
+                            consumerName, share, found.event(), found.since(), found.attempts(), found.reason()));
+        }
+
         /**
          * Returns how long the next unhandled event has been waiting. The result is never negative, even if another
          * node's clock is ahead.
@@ -128,6 +199,12 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
 
     /** Resets the offset like {@link SetBack}, and also sets a run number that all shares have in common. */
     record StartRun(long run) implements Command<Void> {}
+
+    /**
+     * Skips the event with this key if the share is stalled at it. The reply is false if it was skipped before. Any
+     * other key is rejected.
+     */
+    record Skip(String eventKey) implements Command<Boolean> {}
 
     record GetRun() implements Command<Long> {}
 
@@ -169,6 +246,9 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
 
     private Phase phase = Phase.BACKING_OFF;
     private boolean isDraining;
+    /** Whether a skip has stopped the batch in progress, so that the reader must be replaced when that batch ends. */
+    private boolean isReaderOutdated;
+
     private boolean isReportTimerRunning;
     private int consecutiveFailures;
     private @Nullable Failure failure;
@@ -184,11 +264,14 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     /** Counts the reports since the phase or the event in progress last changed. */
     private int reportsWithoutProgress;
 
+    /** When {@link #reportsWithoutProgress} was last zero. */
+    private Instant stepSeenAt = Instant.EPOCH;
+
     /** Counts the timeouts since the offset last advanced. */
     private int timeoutCount;
 
     ConsumerShare(Consumers consumers) {
-        super(new OffsetState(EventOffset.START.text(), 1, false));
+        super(new OffsetState(EventOffset.START.text(), 1, false, List.of()));
         this.consumers = consumers;
         on(Wake.class, wake -> done());
         on(Pause.class, pause -> setPaused(true));
@@ -196,6 +279,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         on(Rest.class, rest -> onAwaitIdle());
         on(SetBack.class, setBack -> onReset(0));
         on(StartRun.class, start -> onReset(start.run()));
+        on(Skip.class, this::onSkip);
         on(GetRun.class, get -> reply(state().run()));
         on(GetReport.class, get -> reply(buildReport()));
         on(GetVote.class, get -> reply(election == null ? Vote.UNKNOWN : election.currentVote()));
@@ -279,7 +363,55 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         return save(start).thenDone();
     }
 
+    private Effect<Boolean> onSkip(Skip skip) {
+        if (state().skippedKeys().contains(skip.eventKey())) {
+            return reply(false);
+        }
+        AttachedConsumer<?> attached = consumer;
+        Stall stall = currentStall();
+        if (attached == null || stall == null || !skip.eventKey().equals(stall.eventKey())) {
+            return reject("the event [" + skip.eventKey() + "] is not failing");
+        }
+        Optional<String> obstacle = attached.host().whySkipsCannotBeStored();
+        if (obstacle.isPresent()) {
+            return reject(obstacle.get());
+        }
+        if (phase == Phase.HANDLING) {
+            isReaderOutdated = true;
+            consumers.closeReader(id());
+        }
+        SkippedEvent skipped = new SkippedEvent(
+                stall.event().orElseThrow(),
+                consumers.now(),
+                Unicode.abbreviate(stall.reason(), MAX_SKIP_REASON_LENGTH));
+        return save(state().withSkip(skipped))
+                .thenRun(stored -> onSkipStored(attached, skipped, stored))
+                .thenReply(stored -> true);
+    }
+
+    private void onSkipStored(AttachedConsumer<?> attached, SkippedEvent skipped, OffsetState stored) {
+        EventRef event = skipped.event();
+        attached.skipCount().increment();
+        LOG.warn(
+                "The consumer [{}] skips the event [{}] of type [{}] on request. It was failing with: [{}]",
+                attached.name(),
+                event.key(),
+                event.name(),
+                skipped.reason());
+        failure = null;
+        consecutiveFailures = 0;
+        timeoutCount = 0;
+        reportsWithoutProgress = 0;
+        if (phase != Phase.HANDLING) {
+            openReader(stored);
+        } else if (event.key().equals(eventKeyInProgress())) {
+            requireReader().abortWithTimeout(new TimeoutException("the event was skipped"));
+        }
+        publishReport();
+    }
+
     private void openReader(OffsetState offsetState) {
+        isReaderOutdated = false;
         timers().cancel(RETRY_TIMER);
         AttachedConsumer<?> attached = consumers.findConsumerOfShare(id());
         consumer = attached;
@@ -287,8 +419,9 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             consumers.logMissingConsumer(id());
             closeReaderAndScheduleRetry(new Failure(
                     Phase.OPENING,
-                    null,
-                    "this node was started without this consumer; register the same consumers on all nodes"));
+                    nextStall(
+                            null,
+                            "this node was started without this consumer; register the same consumers on all nodes")));
             return;
         }
         if (election == null) {
@@ -351,6 +484,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             return done();
         }
         idleWaiters.replyAll(null);
+        OffsetState reached = handled.reached().map(state()::withOffset).orElse(state());
         EntityEvent<?> next = requireReader().nextUnhandledEvent();
         if (handled.reached().isPresent()) {
             consecutiveFailures = 0;
@@ -358,24 +492,27 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             timeoutCount = handled.failure().isPresent() ? Math.min(timeoutCount, 1) : 0;
             clearFailureFromPhase(Phase.HANDLING);
         }
-        if (handled.failure().isPresent()) {
-            String key = next == null ? null : next.key();
-            String failedStep = key == null ? "Failed to start" : "Failed to handle the event [" + key + "]";
-            recordFailureAndBackOff(key, failedStep + ": " + handled.failure().get());
+        if (isReaderOutdated) {
+            pendingCause.set(null);
+            openReader(reached);
+        } else if (handled.failure().isPresent()) {
+            String reason = handled.failure().get();
+            recordFailureAndBackOff(
+                    next == null
+                            ? nextStall(null, "Failed to start: " + reason)
+                            : nextStall(requireReader().describeEvent(next), reason));
         } else {
             waitingSince = next == null ? null : waitingSince;
             readNextBatch();
             publishReport();
         }
-        return handled.reached().isPresent()
-                ? save(state().withOffset(handled.reached().get())).thenDone()
-                : done();
+        return handled.reached().isPresent() ? save(reached).thenDone() : done();
     }
 
     private Effect<Void> onFailed(Failed failed) {
         if (failed.attempt() == attempt) {
             String failedStep = phase == Phase.OPENING ? "Failed to read the offset" : "Failed to read the event log";
-            recordFailureAndBackOff(null, failedStep + ": " + failed.reason());
+            recordFailureAndBackOff(nextStall(null, failedStep + ": " + failed.reason()));
         }
         return done();
     }
@@ -385,10 +522,20 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         return ConsumerFailures.describe(thrown);
     }
 
-    private void recordFailureAndBackOff(@Nullable String eventKey, String reason) {
+    /** Describes a failed attempt. It continues the current stall if that is at the same event, or both have none. */
+    private Stall nextStall(@Nullable EventRef event, String reason) {
+        Instant sinceIfNew = isCurrentStepOverdue() ? stepSeenAt : consumers.now();
+        Stall previous = failure == null ? null : failure.stall();
+        return previous != null && Objects.equals(previous.eventKey(), event == null ? null : event.key())
+                ? new Stall(Optional.ofNullable(event), previous.since(), previous.attempts() + 1, reason)
+                : new Stall(Optional.ofNullable(event), sinceIfNew, 1, reason);
+    }
+
+    private void recordFailureAndBackOff(Stall stall) {
+        String reason = stall.describe();
         Objects.requireNonNull(consumer).failureCount().increment();
         Throwable thrown = pendingCause.getAndSet(null);
-        if (failure == null || !failure.reason().equals(reason)) {
+        if (failure == null || !failure.stall().describe().equals(reason)) {
             try {
                 LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason, thrown);
                 // Logging the exception calls its methods, which are user code and may throw.
@@ -396,7 +543,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
                 LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason);
             }
         }
-        closeReaderAndScheduleRetry(new Failure(phase, eventKey, reason));
+        closeReaderAndScheduleRetry(new Failure(phase, stall));
     }
 
     private void closeReaderAndScheduleRetry(Failure newFailure) {
@@ -421,6 +568,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     private void enterPhase(Phase nextPhase) {
         phase = nextPhase;
         lastSeenEventKey = null;
+        stepSeenAt = consumers.now();
         reportsWithoutProgress = 0;
         if (!isReportTimerRunning) {
             isReportTimerRunning = true;
@@ -443,6 +591,9 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         String key = eventKeyInProgress();
         reportsWithoutProgress = Objects.equals(key, lastSeenEventKey) ? reportsWithoutProgress + 1 : 0;
         lastSeenEventKey = key;
+        if (reportsWithoutProgress == 0) {
+            stepSeenAt = consumers.now();
+        }
         if (phase == Phase.READING && reportsWithoutProgress > 1) {
             // A healthy event log without new events emits nothing, so a full interval without an error counts as
             // recovery.
@@ -484,21 +635,24 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     }
 
     private StatusReport buildReport() {
-        return new StatusReport(
-                state().isPaused(), Optional.ofNullable(waitingSince), Optional.ofNullable(currentFailure()));
+        Optional<Stall> stall = Optional.ofNullable(currentStall());
+        // The reason of an overdue step already contains the event's key.
+        Optional<String> text = stall.map(isCurrentStepOverdue() ? Stall::reason : Stall::describe);
+        return new StatusReport(state().isPaused(), Optional.ofNullable(waitingSince), text, stall, state().skips());
     }
 
-    private @Nullable String currentFailure() {
+    private @Nullable Stall currentStall() {
         if (isCurrentStepOverdue()) {
-            return overdueReason();
+            EntityEvent<?> event = phase == Phase.HANDLING ? requireReader().currentEvent() : null;
+            return nextStall(event == null ? null : requireReader().describeEvent(event), overdueReason());
         }
         if (failure == null) {
             return null;
         }
-        String key = failure.eventKey();
+        String key = failure.stall().eventKey();
         boolean isPastEvent =
                 key != null && phase == Phase.HANDLING && requireReader().hasMovedPastEvent(key);
-        return isPastEvent ? null : failure.reason();
+        return isPastEvent ? null : failure.stall();
     }
 
     private void publishReport() {

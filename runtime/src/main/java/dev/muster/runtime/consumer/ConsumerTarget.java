@@ -34,6 +34,9 @@ interface ConsumerTarget<V> {
     /** Handles events in order until one fails or the batch must stop. The stage itself does not fail. */
     CompletionStage<BatchOutcome> handleBatch(EventBatch<V> batch);
 
+    /** Advances past a batch of skipped events without running user code, if the target stores offsets. */
+    CompletionStage<?> storeAsHandled(EventBatch<?> batch);
+
     /**
      * Ends the current run of a paused consumer by deleting any offsets that the target has stored.
      */

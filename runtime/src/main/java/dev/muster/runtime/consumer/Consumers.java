@@ -14,6 +14,7 @@ import dev.muster.sharding.bridge.Forwarder;
 import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,9 @@ import org.slf4j.Logger;
 public final class Consumers {
     /** The cluster role by which a member advertises support for the striped share layout. */
     public static final String STRIPES_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "consumer-stripes";
+
+    /** The cluster role by which a member advertises that it honors the stored records of skipped events. */
+    public static final String SKIPS_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "consumer-skips";
 
     private static final Logger LOG = OneLineLogger.of(Consumers.class);
     /** A report older than this is ignored, because its share is idle or no longer on this node. */
@@ -89,6 +93,7 @@ public final class Consumers {
                     typeName);
         }
         attach(new NodeConsumerHost(node, sharding));
+        ConsumerAdmin.of(node).attach(this);
     }
 
     void attach(ConsumerHost host) {
@@ -136,12 +141,20 @@ public final class Consumers {
      * @throws IllegalArgumentException if the node was started without that consumer
      */
     public EventConsumer getConsumer(Node node, String name) {
+        return new EventConsumer(node, requireConsumer(name));
+    }
+
+    List<String> names() {
+        return consumersByName.keySet().stream().sorted().toList();
+    }
+
+    AttachedConsumer<?> requireConsumer(String name) {
         AttachedConsumer<?> consumer = consumersByName.get(name);
         if (consumer == null) {
             throw new IllegalArgumentException("this node has no consumer [" + name + "], only "
                     + consumersByName.keySet() + "; register it with Node.Builder.consumer");
         }
-        return new EventConsumer(node, consumer);
+        return consumer;
     }
 
     /** Returns the consumer that a share belongs to, or null if this node was started without it. */
@@ -178,6 +191,10 @@ public final class Consumers {
                             + "idle and will resume from their stored offsets once the consumer is registered again",
                     consumer);
         }
+    }
+
+    Instant now() {
+        return platform.now();
     }
 
     long nextAttemptId() {
@@ -237,14 +254,40 @@ public final class Consumers {
         return counts;
     }
 
+    /** Returns the number of skips that were stored on this node, by consumer. */
+    public SortedMap<String, Long> skipCountsByConsumer() {
+        SortedMap<String, Long> counts = new TreeMap<>();
+        consumersByName.forEach(
+                (name, consumer) -> counts.put(name, consumer.skipCount().sum()));
+        return counts;
+    }
+
+    List<StalledShare> localStalledShares() {
+        List<StalledShare> stalled = new ArrayList<>();
+        for (String name : names()) {
+            for (ShareId shareId : requireConsumer(name).shareIds()) {
+                TimestampedReport report = reports.get(shareId.entityId());
+                if (report != null && isCurrent(report)) {
+                    report.statusReport()
+                            .toStalledShare(name, shareId.index(), now())
+                            .ifPresent(stalled::add);
+                }
+            }
+        }
+        return stalled;
+    }
+
+    private boolean isCurrent(TimestampedReport report) {
+        return platform.nanoTime() - report.atNanos() < REPORT_EXPIRY.toNanos();
+    }
+
     private SortedMap<String, Double> aggregateReports(
             ToDoubleFunction<ConsumerShare.StatusReport> extractor, BinaryOperator<Double> combiner) {
         SortedMap<String, Double> values = new TreeMap<>();
         consumersByName.keySet().forEach(name -> values.put(name, 0.0));
-        long nowNanos = platform.nanoTime();
         reports.forEach((shareId, timestampedReport) -> {
             String name = shareId.substring(0, shareId.indexOf('|'));
-            if (values.containsKey(name) && nowNanos - timestampedReport.atNanos() < REPORT_EXPIRY.toNanos()) {
+            if (values.containsKey(name) && isCurrent(timestampedReport)) {
                 values.merge(name, extractor.applyAsDouble(timestampedReport.statusReport()), combiner);
             }
         });

@@ -3,19 +3,23 @@ package dev.muster.runtime.consumer;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.consumer.ConsumerShare.StatusReport;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestRejected;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Pauses, resumes, resets and monitors one consumer across the whole cluster. Get it from {@code Node.consumer(name)}
- * on any node. Pauses and resets are stored, so they survive restarts. Thread safe; no method blocks.
+ * Pauses, resumes, resets and monitors one consumer across the whole cluster, and skips events that it cannot handle.
+ * Get it from {@code Node.consumer(name)} on any node. Pauses, resets and skips are stored, so they survive restarts.
+ * Thread safe; no method blocks.
  *
  * <p>To rebuild a projection:
  *
@@ -27,6 +31,9 @@ import java.util.concurrent.CompletionStage;
  * }</pre>
  */
 public final class EventConsumer {
+    /** A share that is unreachable delays a skip in another share by this long, but does not prevent it. */
+    private static final Duration SKIP_LOOKUP_TIMEOUT = Duration.ofSeconds(10);
+
     private final Node node;
     private final AttachedConsumer<?> consumer;
 
@@ -102,21 +109,108 @@ public final class EventConsumer {
      *     not reply within 30 seconds
      */
     public CompletionStage<ConsumerStatus> status() {
-        return askAllShares(new ConsumerShare.GetReport()).thenApply(EventConsumer::combineReports);
+        return askAllShares(new ConsumerShare.GetReport()).thenApply(reports -> {
+            SortedMap<Integer, String> failures = new TreeMap<>();
+            byShare(reports).forEach((share, report) -> report.failure().ifPresent(text -> failures.put(share, text)));
+            ConsumerOverview overview = ConsumerOverview.combine(consumer, byShare(reports));
+            return new ConsumerStatus(overview.isPaused(), overview.lag(), failures);
+        });
     }
 
-    private static ConsumerStatus combineReports(List<StatusReport> reports) {
-        Instant now = Instant.now();
-        Duration lag = Duration.ZERO;
-        SortedMap<Integer, String> failures = new TreeMap<>();
-        for (int share = 0; share < reports.size(); share++) {
-            StatusReport statusReport = reports.get(share);
-            lag = statusReport.lagAt(now).compareTo(lag) > 0 ? statusReport.lagAt(now) : lag;
-            if (statusReport.failure().isPresent()) {
-                failures.put(share, statusReport.failure().get());
+    /**
+     * Queries all shares, and returns the details of those that are stalled, including the event that they are stalled
+     * at.
+     *
+     * @return a stage with the stalled shares, ordered by number. It fails like {@link #status}
+     */
+    public CompletionStage<List<StalledShare>> stalledShares() {
+        return queryOverview().thenApply(ConsumerOverview::stalled);
+    }
+
+    /**
+     * Returns the stored records of {@linkplain #skip skipped} events. Each of the 16 shares keeps its last 20, also
+     * across a {@link #reset}.
+     *
+     * @return a stage with the records, newest first. It fails like {@link #status}
+     */
+    public CompletionStage<List<SkippedEvent>> skippedEvents() {
+        return queryOverview().thenApply(ConsumerOverview::skipped);
+    }
+
+    /**
+     * Skips one event at which the consumer is {@linkplain #stalledShares stalled}, so that the events behind it are
+     * handled. Only the named event is skipped, and only if it is failing or hanging now, so it is safe to repeat the
+     * call. The skip is stored, logged as a warning and counted, and it survives restarts and shard moves. A paused
+     * consumer stays paused. After a {@link #reset}, the consumer receives the event again.
+     *
+     * <p>An attempt that is in progress is interrupted, but may still take effect.
+     *
+     * @param entityId the id of the event's entity, without the type
+     * @param sequenceNr the event's sequence number
+     * @return a stage that completes once the skip is stored: with true, or with false if the event had already been
+     *     skipped. It fails with {@link IllegalStateException} if the consumer is not stalled at this event, if a
+     *     member runs a version of Muster without skips, or if {@code muster.keep-rollback} is on. After any other
+     *     failure, such as {@link dev.muster.sharding.AskTimeout}, the outcome is unknown; call this method again
+     */
+    public CompletionStage<Boolean> skip(String entityId, long sequenceNr) {
+        String key = EventRef.keyOf(consumer.typeName(), Objects.requireNonNull(entityId, "entityId"), sequenceNr);
+        Optional<String> obstacle = consumer.host().whySkipsCannotBeStored();
+        if (obstacle.isPresent()) {
+            return CompletableFuture.failedFuture(skipRefused(obstacle.get()));
+        }
+        return consumer.collectAvailableReports(SKIP_LOOKUP_TIMEOUT)
+                .thenCompose(reports -> node.entity(
+                                ConsumerShare.class,
+                                findShareOfEvent(key, reports).entityId())
+                        .ask(new ConsumerShare.Skip(key)))
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        ConsumerFailures.unwrap(failure) instanceof RequestRejected rejected
+                                ? skipRefused(String.valueOf(rejected.getMessage()))
+                                : failure));
+    }
+
+    /**
+     * Finds the share that is stalled at an event or, failing that, the one that skipped it last. The share checks the
+     * event again, because the reports may be out of date.
+     */
+    private ShareId findShareOfEvent(String key, SortedMap<Integer, StatusReport> reports) {
+        ConsumerOverview overview = ConsumerOverview.combine(consumer, reports);
+        List<String> failingKeys = new ArrayList<>();
+        for (StalledShare stalled : overview.stalled()) {
+            stalled.event().map(EventRef::key).ifPresent(failingKeys::add);
+            if (failingKeys.contains(key)) {
+                return new ShareId(consumer.key(), stalled.share());
             }
         }
-        return new ConsumerStatus(reports.stream().anyMatch(StatusReport::isPaused), lag, failures);
+        for (SkippedEvent skipped : overview.skipped()) {
+            for (Map.Entry<Integer, StatusReport> report : reports.entrySet()) {
+                if (skipped.event().key().equals(key)
+                        && report.getValue().skips().stream()
+                                .anyMatch(skip -> skip.skipped().equals(skipped))) {
+                    return new ShareId(consumer.key(), report.getKey());
+                }
+            }
+        }
+        throw skipRefused("the event [" + key + "] is not failing"
+                + (overview.missingShares().isEmpty()
+                        ? ""
+                        : ", unless it is in one of the shares " + overview.missingShares() + ", which did not answer")
+                + (failingKeys.isEmpty() ? "" : "; the failing events are " + failingKeys));
+    }
+
+    private IllegalStateException skipRefused(String reason) {
+        return new IllegalStateException("the consumer [" + consumer.name() + "] skipped nothing: " + reason);
+    }
+
+    private CompletionStage<ConsumerOverview> queryOverview() {
+        return askAllShares(new ConsumerShare.GetReport())
+                .thenApply(reports -> ConsumerOverview.combine(consumer, byShare(reports)));
+    }
+
+    private static SortedMap<Integer, StatusReport> byShare(List<StatusReport> reports) {
+        SortedMap<Integer, StatusReport> byShare = new TreeMap<>();
+        reports.forEach(report -> byShare.put(byShare.size(), report));
+        return byShare;
     }
 
     private CompletionStage<Void> sendToAllShares(Request<ConsumerShare, Void> request) {

@@ -12,6 +12,7 @@ import dev.muster.sharding.Sharding;
 import dev.muster.sharding.threads.Platform;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -80,9 +81,7 @@ final class NodeConsumerHost implements ConsumerHost {
 
     @Override
     public LayoutElection newElection() {
-        return new LayoutElection(
-                () -> allMembersSupportStripes(node),
-                node.system().settings().config().getBoolean("muster.keep-rollback"));
+        return new LayoutElection(() -> allMembersSupportStripes(node), keepsRollback());
     }
 
     static boolean allMembersSupportStripes(Node node) {
@@ -92,6 +91,29 @@ final class NodeConsumerHost implements ConsumerHost {
             }
         }
         return true;
+    }
+
+    @Override
+    public Optional<String> whySkipsCannotBeStored() {
+        return whySkipsCannotBeStored(Cluster.get(node.system()).state().getMembers(), keepsRollback());
+    }
+
+    static Optional<String> whySkipsCannotBeStored(Iterable<Member> members, boolean keepsRollback) {
+        for (Member member : members) {
+            if (!member.hasRole(Consumers.SKIPS_ROLE)) {
+                return Optional.of("the member [" + member.address().getHost().orElse("") + ":"
+                        + member.address().getPort().orElse(0)
+                        + "] runs a version of Muster that cannot skip events; finish the upgrade first");
+            }
+        }
+        return keepsRollback
+                ? Optional.of("muster.keep-rollback is on, and the previous release may not support skipped events;"
+                        + " turn it off on all nodes first")
+                : Optional.empty();
+    }
+
+    private boolean keepsRollback() {
+        return node.system().settings().config().getBoolean("muster.keep-rollback");
     }
 
     @Override

@@ -89,6 +89,11 @@ final class SequentialTarget<V> implements ConsumerTarget<V> {
     }
 
     @Override
+    public CompletionStage<?> storeAsHandled(EventBatch<?> batch) {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
     public CompletionStage<?> endRun(String consumer) {
         return CompletableFuture.completedFuture(null);
     }

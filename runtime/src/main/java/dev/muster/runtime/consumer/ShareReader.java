@@ -4,10 +4,12 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.runtime.consumer.ConsumerHost.EventFeed;
 import dev.muster.runtime.consumer.ConsumerTarget.BatchOutcome;
+import dev.muster.sharding.bridge.StoredEventNames;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -32,6 +34,7 @@ final class ShareReader<V> {
     private final AttachedConsumer<V> consumer;
     private final ShareId shareId;
     private final long run;
+    private final Set<String> skippedKeys;
     private final LayoutElection election;
     private final ConsumerHost host;
     private final CompletionStage<?> previousReaderIdle;
@@ -61,6 +64,7 @@ final class ShareReader<V> {
         this.consumer = consumer;
         this.shareId = new ShareId(consumer.key(), share);
         this.run = from.run();
+        this.skippedKeys = from.skippedKeys();
         this.election = election;
         this.host = consumer.host();
         this.previousReaderIdle = previousReaderIdle;
@@ -129,11 +133,19 @@ final class ShareReader<V> {
 
     /**
      * Decodes the pending events and passes them to the target. If one cannot be decoded, the events before it are
-     * handled first, so that the share stalls exactly at that event.
+     * handled first, so that the share stalls exactly at that event. A batch also ends before a skipped event, which
+     * then forms a batch of its own and is never decoded.
      */
     private CompletionStage<BatchOutcome> decodeAndHandle(ShareLayout currentLayout, BatchControl batchControl) {
         List<EntityEvent<V>> events = new ArrayList<>();
         for (EntityEvent<Object> stored : pendingEvents) {
+            if (skippedKeys.contains(stored.key())) {
+                if (events.isEmpty()) {
+                    return skipEvent(
+                            new EventBatch<>(shareId, run, currentLayout, offset, List.of(stored), batchControl));
+                }
+                break;
+            }
             batchControl.beginEvent(stored);
             try {
                 events.add(batchControl.callInterruptibly(() -> consumer.decode(stored)));
@@ -148,6 +160,14 @@ final class ShareReader<V> {
         isDecoded = true;
         return consumer.target()
                 .handleBatch(new EventBatch<>(shareId, run, currentLayout, offset, events, batchControl));
+    }
+
+    private CompletionStage<BatchOutcome> skipEvent(EventBatch<Object> batch) {
+        if (batch.control().shouldStop()) {
+            return CompletableFuture.completedFuture(batch.toOutcome(0, null));
+        }
+        batch.control().beginEvent(batch.events().get(0));
+        return consumer.target().storeAsHandled(batch).thenApply(stored -> batch.toOutcome(1, null));
     }
 
     private BatchOutcome applyOutcome(BatchOutcome batchOutcome) {
@@ -230,6 +250,16 @@ final class ShareReader<V> {
     EntityEvent<?> nextUnhandledEvent() {
         List<EntityEvent<Object>> events = pendingEvents;
         return layout == null || events.isEmpty() ? null : events.get(0);
+    }
+
+    /** Identifies an event of the current batch. The name comes from its stored form, which is always available. */
+    EventRef describeEvent(EntityEvent<?> event) {
+        String name = pendingEvents.stream()
+                .filter(stored -> stored.key().equals(event.key()))
+                .findFirst()
+                .map(stored -> stored.isGap() ? "(gap)" : StoredEventNames.nameOf(stored.event()))
+                .orElse("");
+        return new EventRef(consumer.typeName(), event.entityId(), event.sequenceNr(), name);
     }
 
     void abortWithTimeout(TimeoutException reason) {

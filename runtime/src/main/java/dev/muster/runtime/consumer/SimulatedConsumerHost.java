@@ -13,6 +13,7 @@ import dev.muster.sharding.threads.Platform;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -109,6 +110,11 @@ final class SimulatedConsumerHost implements ConsumerHost {
     @Override
     public LayoutElection newElection() {
         return LayoutElection.decided(ShareLayout.STRIPES);
+    }
+
+    @Override
+    public Optional<String> whySkipsCannotBeStored() {
+        return Optional.empty();
     }
 
     @Override

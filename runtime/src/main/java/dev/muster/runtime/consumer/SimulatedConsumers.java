@@ -247,6 +247,16 @@ public final class SimulatedConsumers {
         }
 
         @Override
+        public CompletionStage<?> storeAsHandled(EventBatch<?> batch) {
+            return target.storeAsHandled(batch)
+                    .thenRunAsync(
+                            () -> recordProgress(
+                                    batch.shareId(),
+                                    batch.offsetAfter(batch.events().size())),
+                            executor);
+        }
+
+        @Override
         public CompletionStage<?> endRun(String consumerKey) {
             return target.endRun(consumerKey);
         }

@@ -94,6 +94,23 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
     }
 
     @Override
+    public CompletionStage<?> storeAsHandled(EventBatch<?> batch) {
+        return runInTransactionAsync(batch.control(), tables -> {
+            String consumer = tables.resolveConsumerKey(batch.shareId().consumerKey());
+            ShareOffsets offsets =
+                    new ShareOffsets(tables, consumer, batch.shareId().index());
+            offsets.lockAndVerifyOffset(batch.startOffset());
+            HandledEvents handledEvents = new HandledEvents(tables, consumer);
+            for (EntityEvent<?> event : batch.events()) {
+                handledEvents.markHandled(event.persistenceId(), event.sequenceNr());
+            }
+            offsets.compareAndSetOffset(
+                    batch.startOffset(), batch.offsetAfter(batch.events().size()));
+            return consumer;
+        });
+    }
+
+    @Override
     public CompletionStage<?> endRun(String consumer) {
         return runInTransactionAsync(new BatchControl(() -> false), tables -> {
             tables.createTablesIfMissing();

@@ -12,7 +12,9 @@ class MissingConsumerTest {
         Consumers consumers = new Consumers(List.of());
 
         consumers.onShareReport(
-                "bills|Order|3", new ConsumerShare.StatusReport(false, Optional.empty(), Optional.of("missing")));
+                "bills|Order|3",
+                new ConsumerShare.StatusReport(
+                        false, Optional.empty(), Optional.of("missing"), Optional.empty(), List.of()));
 
         assertThat(consumers.failingSharesByConsumer()).isEmpty();
         assertThat(consumers.lagSecondsByConsumer()).isEmpty();

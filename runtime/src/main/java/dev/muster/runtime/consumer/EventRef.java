@@ -1,0 +1,25 @@
+package dev.muster.runtime.consumer;
+
+/**
+ * Identifies one stored event without exposing its content. Immutable.
+ *
+ * @param entityType the name under which the entity's type is stored, such as {@code Order}
+ * @param entityId the entity's id, without the type
+ * @param sequenceNr the event's position in the entity's journal
+ * @param name the name under which the event is stored, such as {@code Added}, or {@code (gap)} for the placeholder of
+ *     deleted events
+ */
+public record EventRef(String entityType, String entityId, long sequenceNr, String name) {
+    /**
+     * Returns the event's key, which is the same as {@link dev.muster.persistence.EntityEvent#key}.
+     *
+     * @return a key such as {@code Order|17#3}
+     */
+    public String key() {
+        return keyOf(entityType, entityId, sequenceNr);
+    }
+
+    static String keyOf(String entityType, String entityId, long sequenceNr) {
+        return entityType + "|" + entityId + "#" + sequenceNr;
+    }
+}
