@@ -64,6 +64,17 @@ public final class AdminRoutes {
                 .post("/muster/log", jsonHandler(cluster::setLogLevel))
                 .post("/muster/drain", jsonHandler(cluster::drainMember))
                 .post("/muster/journal/backup", jsonHandler(request -> journal.createBackup()));
+        addConsumerRoutes(routes);
+    }
+
+    private void addConsumerRoutes(Routes routes) {
+        ConsumerEndpoints consumers = new ConsumerEndpoints(node);
+        routes.withToken()
+                .get("/muster/consumers", jsonHandler(consumers::listConsumers))
+                .post("/muster/consumers/pause", jsonHandler(consumers::pause))
+                .post("/muster/consumers/resume", jsonHandler(consumers::resume))
+                .post("/muster/consumers/reset", jsonHandler(consumers::reset))
+                .post("/muster/consumers/skip", jsonHandler(consumers::skip));
     }
 
     private Handler jsonHandler(Function<WebRequest, Record> endpoint) {

@@ -83,6 +83,11 @@ public final class NodeMetrics {
                 "Failed attempts of a consumer on this node to read or handle events.",
                 "consumer",
                 node.consumers().failureCountsByConsumer());
+        add(
+                "muster_consumer_skipped_events_total",
+                "Failing events that a consumer on this node was told to skip.",
+                "consumer",
+                node.consumers().skipCountsByConsumer());
         addJournalMetrics(JournalMetrics.of(node.system()));
         addJournalSize();
         addStoreFaults(StoreHealth.of(node.system()).faults());

@@ -39,6 +39,7 @@ import picocli.CommandLine.ScopeType;
             EntityCommands.InspectEntityCommand.class,
             IdsCommand.class,
             EventsCommand.class,
+            ConsumersCommand.class,
             EntityCommands.LocksCommand.class,
             EntityCommands.WorkflowsCommand.class,
             JournalCommandGroup.class,
