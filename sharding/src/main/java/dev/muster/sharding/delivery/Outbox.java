@@ -221,6 +221,29 @@ public final class Outbox {
         return queue != null && queue.isInFlight && queue.messages.getFirst().equals(message) ? message : null;
     }
 
+    /** Returns the message with the given number if it is the next one for its receiver, and otherwise null. */
+    public @Nullable OutgoingMessage findFirstInQueue(long number) {
+        OutgoingMessage message = unsettled.get(number);
+        ReceiverQueue queue = message == null ? null : queuesByReceiver.get(message.to());
+        return queue != null && queue.messages.getFirst().number() == number ? message : null;
+    }
+
+    /** Returns the number of messages that wait behind the first one for a receiver. */
+    public int queuedBehindFirst(EntityName receiver) {
+        ReceiverQueue queue = queuesByReceiver.get(receiver);
+        return queue == null ? 0 : queue.messages.size() - 1;
+    }
+
+    /** Makes the first message for a receiver ready to send. Returns false if it was not backing off. */
+    public boolean endBackoff(OutgoingMessage message) {
+        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        if (queue == null || !backingOffQueues.remove(queue)) {
+            return false;
+        }
+        readyQueues.add(queue);
+        return true;
+    }
+
     /**
      * Records that the receiver has handled an in-flight message, so that the next message to that receiver can be
      * sent.

@@ -130,6 +130,12 @@ public final class Reminders {
         return attempt != null && attempt.reminder().equals(reminder);
     }
 
+    /** Returns the reminder with this name, or null if there is none. */
+    public @Nullable Reminder findByName(String name) {
+        ScheduledAttempt attempt = find(name);
+        return attempt == null ? null : attempt.reminder();
+    }
+
     /** Returns whether a reminder with this name exists. */
     public boolean contains(String name) {
         return find(name) != null;

@@ -599,8 +599,8 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     }
 
     /**
-     * Starts the entity for a request. A wake-up or {@link LifecycleCommand#ACTIVATE} also starts it, unless the shard
-     * is stopping. Other messages are dropped.
+     * Starts the entity for a request. A wake-up, a {@link RepairCommand} or {@link LifecycleCommand#ACTIVATE} also
+     * starts it, unless the shard is stopping. Other messages are dropped.
      */
     private void receiveWhileInactive(Object message) {
         isProbing = message == Wakeup.INSTANCE || isSettlementQuery(message);
@@ -614,7 +614,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
             } else {
                 entities.rejector().rejectStartFailed(delivery, failure);
             }
-        } else if (message == Wakeup.INSTANCE && !shard.isStopping()) {
+        } else if ((message == Wakeup.INSTANCE || message instanceof RepairCommand) && !shard.isStopping()) {
             if (startOrBackOff(TraceContext.NONE) == null) {
                 dispatch(message);
             }
@@ -631,6 +631,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
 
     private static boolean requiresActivation(Object message) {
         return message == LifecycleCommand.ACTIVATE
+                || message instanceof RepairCommand
                 || (message instanceof RequestDelivery && !isSettlementQuery(message));
     }
 
@@ -849,6 +850,8 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
             entities.rejector().rejectDuringBackoff(delivery);
         } else if (message == Wakeup.INSTANCE) {
             retryWakeupLater();
+        } else if (message instanceof RepairCommand command) {
+            command.refuse("the entity is in restart backoff after repeated failures; try again");
         } else if (message instanceof LifecycleCommand) {
             state = State.INACTIVE;
             receiveWhileInactive(message);

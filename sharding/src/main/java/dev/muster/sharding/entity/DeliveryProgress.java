@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class DeliveryProgress {
     private final Map<String, UnansweredMessages> unanswered = new ConcurrentHashMap<>();
     private final Map<String, RetryState> retries = new ConcurrentHashMap<>();
+    private final FailedAttempts failedAttempts = new FailedAttempts();
     private final LongAdder unansweredOnNode;
 
     DeliveryProgress(LongAdder unansweredOnNode) {
@@ -36,6 +37,10 @@ final class DeliveryProgress {
         return unanswered.values();
     }
 
+    FailedAttempts failedAttempts() {
+        return failedAttempts;
+    }
+
     void saveRetryState(String entityId, @Nullable RetryState state) {
         if (state != null) {
             retries.put(entityId, state);
@@ -51,6 +56,7 @@ final class DeliveryProgress {
     void remove(String entityId) {
         setUnanswered(entityId, null);
         retries.remove(entityId);
+        failedAttempts.remove(entityId);
     }
 
     /** Removes all entities, because the shard has left this node. */

@@ -193,6 +193,10 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     void onWriteCommitted() {
         if (relay != null) {
             relay.tracker().onWriteCommitted();
+            relay.removeResolvedFailures();
+        }
+        if (currentInput instanceof RepairCommand command) {
+            command.onWriteCommitted();
         }
         observation.onWriteCommitted();
         performOutputs(observation.runInScope(behavior::onWriteCommitted));
@@ -204,6 +208,10 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     /** Replies to the request that has erased the entity. */
     void onErased() {
+        if (currentInput instanceof RepairCommand command) {
+            activation.deliveryProgress().remove(activation.entityId());
+            command.onWriteCommitted();
+        }
         performOutputs(behavior.onWriteCommitted());
     }
 
@@ -224,6 +232,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         entities.counters().failedWrites.increment();
         endObservation(Result.FAILED, cause);
         backOffFailedInput(cause);
+        if (currentInput instanceof RepairCommand command) {
+            command.onWriteFailed(description);
+        }
         finishCurrentInput()
                 .fail(
                         ReplyStatus.WRITE_FAILED,
@@ -400,7 +411,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         }
         isHandlingStoredWork = currentInput instanceof RequestDelivery delivery
                 ? !delivery.isFromCaller()
-                : currentInput instanceof Reminder || currentInput instanceof MessageRelay.SendOutcome;
+                : currentInput instanceof Reminder
+                        || currentInput instanceof MessageRelay.SendOutcome
+                        || currentInput instanceof RepairCommand;
         performOutputs(outputs);
     }
 
@@ -440,6 +453,10 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         if (currentInput instanceof MessageRelay.SendOutcome sendOutcome) {
             discardEffects();
             tracker.beginDeferredReply(getOrCreateRelay().toDeferredReply(sendOutcome));
+            performOutputs(behavior.storeDeliveryState());
+        } else if (currentInput instanceof RepairCommand command) {
+            discardEffects();
+            tracker.beginDeferredReply(getOrCreateRelay().toDeferredRejection(command));
             performOutputs(behavior.storeDeliveryState());
         } else if (blocked.isErasure()
                 && currentInput instanceof RequestDelivery

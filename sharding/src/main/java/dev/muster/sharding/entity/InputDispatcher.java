@@ -23,6 +23,7 @@ final class InputDispatcher {
     private final RequestAdmission admission;
     private final ReplyRunner replies;
     private final ReminderRunner reminders;
+    private final RepairRunner repairs;
 
     InputDispatcher(EntityTypeContext typeContext, ShardingStats counters, RequestRejector rejector) {
         this.typeContext = typeContext;
@@ -30,9 +31,10 @@ final class InputDispatcher {
         this.admission = new RequestAdmission(typeContext, counters, rejector);
         this.replies = new ReplyRunner(typeContext);
         this.reminders = new ReminderRunner(typeContext);
+        this.repairs = new RepairRunner(typeContext);
     }
 
-    /** Handles a request or an input that the entity has sent itself, and ignores any other message. */
+    /** Handles a request, a repair or an input that the entity has sent itself, and ignores any other message. */
     void dispatch(EntityInstance instance, Object input) {
         if (input instanceof RequestDelivery delivery) {
             onRequest(instance, delivery);
@@ -40,6 +42,8 @@ final class InputDispatcher {
             onTimer(instance, timerFired);
         } else if (input instanceof Piped piped) {
             onPipeResult(instance, piped);
+        } else if (input instanceof RepairCommand command) {
+            repairs.run(instance, command);
         } else {
             onRelayInput(instance, input);
         }

@@ -47,7 +47,7 @@ final class InputRetry {
         if (input instanceof RequestDelivery delivery) {
             RequestRejector.rejectUntilRolloutEnds(delivery, reason);
         } else if (input instanceof Reminder reminder) {
-            Objects.requireNonNull(relay).reminders().postpone(reminder, LONG_DELAY);
+            Objects.requireNonNull(relay).reminders().postpone(reminder, LONG_DELAY, reason);
         } else {
             retryAfter(LONG_DELAY);
         }

@@ -104,6 +104,10 @@ public final class LocalEntities {
         return observer;
     }
 
+    OverdueWork overdueWork() {
+        return OverdueWork.of(system);
+    }
+
     ShardingStats counters() {
         return counters;
     }

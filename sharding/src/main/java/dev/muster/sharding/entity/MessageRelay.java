@@ -2,6 +2,7 @@ package dev.muster.sharding.entity;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.behavior.DeliveryTracker;
 import dev.muster.sharding.behavior.WriteBlockedException;
@@ -68,7 +69,12 @@ final class MessageRelay {
 
     /** The outcome of sending the outbox message with the given number: a reply or a failure. */
     record SendOutcome(
-            long number, @Nullable Object reply, @Nullable Throwable failure) {}
+            long number, @Nullable Object reply, @Nullable Throwable failure) {
+        /** Returns whether the receiver has replied to the message or rejected it. */
+        boolean isAnswer() {
+            return failure == null || failure instanceof RequestRejected;
+        }
+    }
 
     /** A sender's answer to whether a message in this entity's inbox is settled, that is, will never be sent again. */
     record SettlementResult(HandledMessage message, boolean isSettled) {}
@@ -107,6 +113,7 @@ final class MessageRelay {
         isRecovered = true;
         tracker.restoreRetryState(activation.deliveryProgress().takeRetryState(activation.entityId()));
         publishUnanswered();
+        removeResolvedFailures();
         reminders.restoreWakeup();
     }
 
@@ -120,11 +127,11 @@ final class MessageRelay {
     void backOffFailedInput(@Nullable Object input, Throwable cause) {
         Outbox outbox = tracker.outbox();
         if (input instanceof Reminder reminder) {
-            reminders.postpone(reminder, Reminders.RETRY_DELAY);
+            reminders.postpone(reminder, Reminders.RETRY_DELAY, cause);
         } else if (input instanceof SendOutcome outcome && outbox != null) {
             OutgoingMessage message = outbox.findInFlight(outcome.number());
             if (message != null) {
-                onDeliveryFailed(outbox, message, cause);
+                onDeliveryFailed(outbox, message, outcome, cause);
             }
         }
     }
@@ -139,6 +146,18 @@ final class MessageRelay {
                 rejection == null
                         ? EncodedReply.success(typeContext.outboxSender().encodeReply(message, outcome.reply()))
                         : EncodedReply.failure(ReplyStatus.REJECTED, String.valueOf(rejection.getMessage())));
+    }
+
+    /** Returns the rejection of a discarded message in the form in which it is stored while its handler is blocked. */
+    DeferredOutboxReply toDeferredRejection(RepairCommand command) {
+        return new DeferredOutboxReply(
+                Objects.requireNonNull(FailedAttempts.findMessage(command.item(), tracker)),
+                EncodedReply.failure(ReplyStatus.REJECTED, RepairCommand.DISCARD_REASON));
+    }
+
+    /** Stops listing the messages and reminders that are no longer pending as overdue. */
+    void removeResolvedFailures() {
+        activation.deliveryProgress().failedAttempts().removeResolved(activation.entityId(), tracker);
     }
 
     /** Starts the settlement queries and deliveries that can unblock a write. */
@@ -183,6 +202,7 @@ final class MessageRelay {
             }
             scheduleNextAttempt(outbox);
             publishUnanswered();
+            removeResolvedFailures();
         }
         if (reminders.resumeBlocked()) {
             scheduleTick(BLOCKED_POLL_INTERVAL.toNanos());
@@ -293,7 +313,11 @@ final class MessageRelay {
     }
 
     /** Delays the next attempt of a message whose delivery or reply handler has failed. */
-    void onDeliveryFailed(Outbox outbox, OutgoingMessage message, Throwable failure) {
+    void onDeliveryFailed(Outbox outbox, OutgoingMessage message, SendOutcome outcome, Throwable failure) {
+        activation
+                .deliveryProgress()
+                .failedAttempts()
+                .recordMessage(self(), message, outbox.queuedBehindFirst(message.to()), outcome.isAnswer(), failure);
         int failures = outbox.onSendFailed(
                 message,
                 activation.platform().nanoTime(),

@@ -55,7 +55,7 @@ final class ReminderRunner {
                     instance.activation().label(),
                     due.name(),
                     RequestRejector.describeFailure(unreadable));
-            relay.reminders().postpone(due, UNREADABLE_RETRY_DELAY);
+            relay.reminders().postpone(due, UNREADABLE_RETRY_DELAY, unreadable);
             return;
         }
         relay.tracker().beginReminder(due);

@@ -6,6 +6,7 @@ import dev.muster.sharding.behavior.WriteBlockedException;
 import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.delivery.Reminders;
 import dev.muster.sharding.delivery.WakeupSchedule;
+import dev.muster.sharding.request.EntityName;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -80,10 +81,14 @@ final class ReminderSchedule {
                 : reminders.firstDue(activation.platform().currentTimeMillis());
     }
 
-    void postpone(Reminder reminder, Duration delay) {
+    void postpone(Reminder reminder, Duration delay, Throwable cause) {
         Reminders reminders = tracker.reminders();
         if (reminders != null) {
             reminders.postponeUntil(reminder, activation.platform().currentTimeMillis() + delay.toMillis());
+            activation
+                    .deliveryProgress()
+                    .failedAttempts()
+                    .recordReminder(new EntityName(activation.entityType(), activation.entityId()), reminder, cause);
         }
     }
 
@@ -100,7 +105,7 @@ final class ReminderSchedule {
                     reminder.name(),
                     cause.getMessage());
         }
-        postpone(reminder, InputRetry.LONG_DELAY);
+        postpone(reminder, InputRetry.LONG_DELAY, cause);
     }
 
     /** Resumes the reminders whose wait is over. Returns whether any is still blocked. */

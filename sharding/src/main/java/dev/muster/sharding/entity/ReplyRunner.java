@@ -44,7 +44,7 @@ final class ReplyRunner {
             // The message cannot be decoded: another release stored it, or its constructor threw.
         } catch (Throwable unreadable) {
             instance.endObservation(Result.REFUSED, null);
-            relay.onDeliveryFailed(outbox, message, unreadable);
+            relay.onDeliveryFailed(outbox, message, outcome, unreadable);
         }
         if (!instance.activation().isWriting()) {
             relay.sendPending();
@@ -63,7 +63,7 @@ final class ReplyRunner {
         } else if (failure instanceof RequestForgotten) {
             outbox.onReply(message);
         } else {
-            relay.onDeliveryFailed(outbox, message, failure);
+            relay.onDeliveryFailed(outbox, message, outcome, failure);
         }
     }
 

@@ -48,6 +48,14 @@ public final class ShardHost {
         return entities.wakeupPermits();
     }
 
+    /**
+     * Makes the shard's overdue work visible to operators until {@link #stopAndAwait}. Simulations do not call this,
+     * because they reuse their actor system.
+     */
+    public void publishOverdueWork() {
+        entities.overdueWork().register(this);
+    }
+
     LocalEntities entities() {
         return entities;
     }
@@ -112,6 +120,22 @@ public final class ShardHost {
     }
 
     /**
+     * Enqueues an operator's command, which activates its entity if needed. The caller need not enter the shard's gate:
+     * the activation is in the map before it checks {@link #isStopping}, so it is either passivated or never started.
+     */
+    void submitRepair(RepairCommand command) {
+        String entityId = command.item().entity().id();
+        while (!isStopping) {
+            Activation activation = getOrCreateActivation(entityId);
+            if (activation.tell(command)) {
+                return;
+            }
+            activations.remove(entityId, activation);
+        }
+        command.refuse("its shard is moving; try again");
+    }
+
+    /**
      * Removes a passivated entity from the list of remembered entities, unless it was passivated because the shard is
      * stopping.
      */
@@ -146,6 +170,7 @@ public final class ShardHost {
      */
     public void stopAndAwait() {
         isStopped = true;
+        entities.overdueWork().unregister(this);
         activations.values().forEach(activation -> activation.tell(LifecycleCommand.TERMINATE));
         completeStopIfEmpty();
         allEntitiesStopped.join();

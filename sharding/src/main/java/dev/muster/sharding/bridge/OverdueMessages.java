@@ -1,0 +1,108 @@
+package dev.muster.sharding.bridge;
+
+import dev.muster.sharding.entity.OverdueItem;
+import dev.muster.sharding.entity.OverdueWork;
+import dev.muster.sharding.entity.RepairCommand.Action;
+import dev.muster.sharding.entity.RepairCommand.Status;
+import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.threads.Platform;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets the runtime list and repair the overdue outbox messages and reminders of one node. An item is overdue if its
+ * last attempt failed or was postponed, and it has reached a minimum age. Thread safe.
+ */
+public final class OverdueMessages {
+    /** The default minimum age. Failures during a failover or a rebalance are normally over by then. */
+    public static final Duration DEFAULT_MIN_AGE = Duration.ofMinutes(1);
+
+    /** Shorter than the timeout of an admin query, so that the result reaches the operator. */
+    private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(2);
+
+    private final OverdueWork work;
+    private final Platform platform;
+
+    /** An {@link OverdueItem} as the admin route returns it. The component names are part of the wire format. */
+    public record Row(
+            String kind,
+            String type,
+            String id,
+            String key,
+            @Nullable String receiverType,
+            @Nullable String receiverId,
+            String request,
+            String since,
+            long ageSeconds,
+            int attempts,
+            int queuedBehind,
+            boolean answered,
+            String lastFailure) {}
+
+    /**
+     * The outcome of a repair, which is unknown if it is neither done nor refused. The component names are part of the
+     * wire format.
+     */
+    public record RepairResult(boolean done, boolean refused, String message) {}
+
+    private OverdueMessages(ClassicActorSystemProvider system) {
+        this.work = OverdueWork.of(system);
+        this.platform = Platform.of(system);
+    }
+
+    public static OverdueMessages of(ClassicActorSystemProvider system) {
+        return new OverdueMessages(system);
+    }
+
+    /** Returns this node's overdue items, oldest first. This reads only memory, and activates no entity. */
+    public List<Row> list(Duration minAge) {
+        long nowMillis = platform.currentTimeMillis();
+        return work.list(minAge, nowMillis).stream()
+                .map(item -> toRow(item, nowMillis))
+                .toList();
+    }
+
+    /** Ends the backoff of an item. Blocks briefly, and returns empty if this node does not have the item. */
+    public Optional<RepairResult> retry(String type, String id, String key) {
+        return repair(new EntityName(type, id), key, Action.RETRY, false);
+    }
+
+    /**
+     * Discards an item. Blocks briefly, and returns empty if this node does not have the item.
+     *
+     * @param isForced whether to skip a message's rejection handler, and to remove a repeating reminder altogether
+     * @param isWorkflow whether the type is a workflow, whose own messages and reminders must not be discarded
+     */
+    public Optional<RepairResult> discard(String type, String id, String key, boolean isForced, boolean isWorkflow) {
+        return repair(new EntityName(type, id), key, isForced ? Action.REMOVE : Action.DISCARD, isWorkflow);
+    }
+
+    private Optional<RepairResult> repair(EntityName entity, String key, Action action, boolean isWorkflow) {
+        return work.submit(entity, key, action, isWorkflow)
+                .map(command -> command.await(REPAIR_TIMEOUT))
+                .map(result -> new RepairResult(
+                        result.status() == Status.DONE, result.status() == Status.NOT_DONE, result.message()));
+    }
+
+    private static Row toRow(OverdueItem item, long nowMillis) {
+        EntityName receiver = item.receiver();
+        return new Row(
+                receiver == null ? "reminder" : "message",
+                item.entity().type(),
+                item.entity().id(),
+                item.key(),
+                receiver == null ? null : receiver.type(),
+                receiver == null ? null : receiver.id(),
+                item.request(),
+                Instant.ofEpochMilli(item.sinceMillis()).toString(),
+                Math.max(0, nowMillis - item.sinceMillis()) / 1000,
+                item.attempts(),
+                item.queuedBehind(),
+                item.isAnswered(),
+                item.lastFailure());
+    }
+}
