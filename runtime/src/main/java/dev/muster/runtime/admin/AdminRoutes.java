@@ -47,6 +47,7 @@ public final class AdminRoutes {
     public void addTo(Routes routes) {
         ClusterEndpoints cluster = new ClusterEndpoints(node, types);
         EntityEndpoints entities = new EntityEndpoints(node, types);
+        MessageEndpoints messages = new MessageEndpoints(node, types);
         JournalEndpoints journal = new JournalEndpoints(node);
         routes.quick("/muster/members", jsonHandler(request -> cluster.listMembers()))
                 .get("/muster/status", jsonHandler(request -> cluster.queryStatus()))
@@ -61,6 +62,9 @@ public final class AdminRoutes {
                 .get("/muster/entity", jsonHandler(entities::inspectEntity))
                 .get("/muster/ids", jsonHandler(entities::listIds))
                 .get("/muster/events", jsonHandler(entities::listEvents))
+                .get("/muster/messages", jsonHandler(messages::queryOverdue))
+                .post("/muster/messages/retry", jsonHandler(messages::retry))
+                .post("/muster/messages/discard", jsonHandler(messages::discard))
                 .post("/muster/log", jsonHandler(cluster::setLogLevel))
                 .post("/muster/drain", jsonHandler(cluster::drainMember))
                 .post("/muster/journal/backup", jsonHandler(request -> journal.createBackup()));

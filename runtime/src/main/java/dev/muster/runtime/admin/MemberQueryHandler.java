@@ -91,6 +91,9 @@ final class MemberQueryHandler {
             case "hot" -> listHotEntities(selectedTypes, query.path("limit").asInt());
             case "stuck" -> listStuckWorkflows(selectedTypes);
             case "locks" -> listLockClaims();
+            case MessageEndpoints.LIST_QUERY -> MessageEndpoints.listLocal(node, query);
+            case MessageEndpoints.RETRY_QUERY, MessageEndpoints.DISCARD_QUERY ->
+                MessageEndpoints.repairLocal(node, types, query);
             case "decisions" -> listDecisions();
             case "log" ->
                 List.of(LogLevels.setLevel(

@@ -42,6 +42,7 @@ import picocli.CommandLine.ScopeType;
             ConsumersCommand.class,
             EntityCommands.LocksCommand.class,
             EntityCommands.WorkflowsCommand.class,
+            MessagesCommand.class,
             JournalCommandGroup.class,
             ClusterCommands.LogLevelCommand.class,
             DrainCommand.class
