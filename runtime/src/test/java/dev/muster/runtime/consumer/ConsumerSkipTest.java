@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -184,6 +185,35 @@ class ConsumerSkipTest {
                             latest -> latest.waitingSince().isEmpty()
                                     && latest.failure().isEmpty());
             assertThat(calls).containsExactly(1L, 2L);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void every_kind_of_consumer_can_skip_a_gap() {
+        try (Node node = shop().start()) {
+            CONSUMERS.forEach(name -> join(node.consumer(name).pause()));
+            add(node, 100);
+            node.entity(Order.class, "o1").await(new Order.Cancel());
+            add(node, 1, 2);
+        }
+
+        try (Node node = shop().start()) {
+            for (String name : CONSUMERS) {
+                EventConsumer consumer = node.consumer(name);
+                join(consumer.resume());
+                EventRef gap = await().atMost(PATIENCE)
+                        .until(
+                                () -> join(consumer.stalledShares()).stream()
+                                        .flatMap(stalled -> stalled.event().stream())
+                                        .findFirst(),
+                                Optional::isPresent)
+                        .orElseThrow();
+                assertThat(gap.name()).isEqualTo("(gap)");
+                join(consumer.skip(gap.entityId(), gap.sequenceNr()));
+            }
+
+            awaitOutput(node, 1L, 2L);
         }
     }
 

@@ -86,6 +86,20 @@ abstract class SqlConsumerContract {
     }
 
     @Test
+    void a_skipped_event_is_not_written_although_the_log_repeats_it() throws SQLException {
+        ConsumerTarget<Integer> target = target(SqlConsumerContract::insert);
+        handle(target, PART, events(1));
+
+        target.storeAsHandled(batch(PART, open(target, PART), events(2), unlimited()))
+                .toCompletableFuture()
+                .join();
+
+        assertThat(open(target, PART)).isEqualTo(events(2).get(0).offset());
+        handle(target, PART, events(2, 3));
+        assertThat(written()).containsExactly(1, 3);
+    }
+
+    @Test
     void every_id_is_written_once_although_the_log_repeats_its_events() throws SQLException {
         ConsumerTarget<Integer> target = target(SqlConsumerContract::insert);
         List<EntityEvent<Integer>> events = new ArrayList<>();
