@@ -5,6 +5,7 @@ import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.release.RolloutCheck;
 import dev.muster.sharding.schema.EntitySchema;
+import dev.muster.sharding.workflow.WorkflowDefinition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -173,9 +174,16 @@ public final class ProtocolTable {
     }
 
     private static List<String> workflowStepNames(EntityType<?> type) {
-        return Workflow.class.isAssignableFrom(type.type())
-                ? ((Workflow<?, ?>) type.factory().get()).stepNames()
-                : List.of();
+        if (!Workflow.class.isAssignableFrom(type.type())) {
+            return List.of();
+        }
+        WorkflowDefinition<?> definition = ((Workflow<?, ?>) type.factory().get()).definition();
+        try {
+            definition.validate();
+        } catch (IllegalStateException invalid) {
+            throw new IllegalArgumentException(invalid.getMessage(), invalid);
+        }
+        return definition.stepNames();
     }
 
     private static EntityBehavior instantiate(EntityType<?> type) {

@@ -2,20 +2,32 @@ package dev.muster.sharding;
 
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.behavior.OutboxTarget;
+import dev.muster.sharding.codec.WireNames;
+import dev.muster.sharding.saga.ParentLink;
 import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.WorkflowState;
+import dev.muster.sharding.workflow.Branches;
+import dev.muster.sharding.workflow.ItemBranches;
+import dev.muster.sharding.workflow.ParallelBranches;
 import dev.muster.sharding.workflow.StepAction;
+import dev.muster.sharding.workflow.StepDefinition;
+import dev.muster.sharding.workflow.WorkflowDefinition;
 import dev.muster.sharding.workflow.WorkflowHost;
 import dev.muster.sharding.workflow.WorkflowRunner;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * An entity that runs a sequence of steps across other entities or external services, following the saga pattern. If a
+ * An entity that runs a graph of steps across other entities or external services, following the saga pattern. If a
  * step is rejected, Muster runs the compensation of each completed step in reverse order. Progress is stored after
  * every step, so a workflow survives failovers and restarts and can run for months.
  *
@@ -34,7 +46,9 @@ import java.util.function.Function;
  * }</pre>
  *
  * <p>The <em>plan</em> is the workflow's input and working state. Steps run in the order in which the constructor
- * declares them. The static methods of this class only create requests; send them to a workflow as to any other entity.
+ * declares them, unless {@link WorkflowStep#next}, {@link #choose} or a failure leads elsewhere. {@link #parallel},
+ * {@link #forEach} and {@link #child} run work concurrently within one step. The static methods of this class only
+ * create requests; send them to a workflow as to any other entity.
  *
  * <p>A step function can run more than once, so it must have no side effects and must not block: return an action and
  * let Muster perform it. If the function throws anything or returns null, the workflow becomes
@@ -45,7 +59,8 @@ import java.util.function.Function;
  * @param <P> the type of the plan, a record
  */
 public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
-    private final WorkflowRunner<W, P> runner = new WorkflowRunner<>(behavior(), new RunnerHost());
+    private final WorkflowDefinition<P> definition = new WorkflowDefinition<>(getClass());
+    private final WorkflowRunner<P> runner = new WorkflowRunner<>(behavior(), new RunnerHost(), definition);
 
     @Wire("Workflow.Start")
     record Start<W extends Workflow<W, P>, P>(P plan) implements Request<W, WorkflowStatus> {}
@@ -55,6 +70,30 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
 
     @Wire("Workflow.AwaitEnd")
     record AwaitEnd<W extends Workflow<W, P>, P>() implements Request<W, WorkflowStatus> {}
+
+    @Wire("Workflow.AwaitResult")
+    record AwaitResult<W extends Workflow<W, P>, P>() implements Request<W, WorkflowResult<P>> {}
+
+    @Wire("Workflow.Describe")
+    record Describe<W extends Workflow<W, P>, P>() implements Request<W, WorkflowDetails> {}
+
+    @Wire("Workflow.UndoAssumingNoEffect")
+    record UndoAssumingNoEffect<W extends Workflow<W, P>, P>(String step, String reason)
+            implements Request<W, WorkflowStatus> {}
+
+    @Wire("Workflow.StartChild")
+    record StartChild<W extends Workflow<W, P>, P>(P plan, String parentType, String parentId, int depth)
+            implements Request<W, Void> {}
+
+    @Wire("Workflow.ChildEnded")
+    record ChildEnded<W extends Workflow<W, P>, P>(String childId, boolean isUndone, String reason)
+            implements Request<W, Void> {}
+
+    @Wire("Workflow.UndoChild")
+    record UndoChild<W extends Workflow<W, P>, P>(String reason) implements Request<W, Void> {}
+
+    @Wire("Workflow.ReleaseChild")
+    record ReleaseChild<W extends Workflow<W, P>, P>() implements Request<W, Void> {}
 
     @Wire("Workflow.Retry")
     record Retry<W extends Workflow<W, P>, P>() implements Request<W, WorkflowStatus> {}
@@ -80,12 +119,12 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * Reports that an attempt to call an external service has ended. A success or rejection is not part of this
      * request, but is passed through the node's {@code StepResults}.
      *
-     * @param turn identifies the step that made the call
+     * @param tag identifies the step or branch that made the call
      * @param before the step's failure count when the attempt began
      * @param failure the reason for the failure or rejection; empty after a success
      */
     @Wire("Workflow.Returned")
-    record Returned<W extends Workflow<W, P>, P>(int turn, int before, String failure, boolean isRefused)
+    record Returned<W extends Workflow<W, P>, P>(String tag, int before, String failure, boolean isRefused)
             implements Request<W, Void> {}
 
     @Wire("Workflow.Forget")
@@ -100,14 +139,27 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         addHandler(Start.class, start -> runner.onStart(((Start<W, P>) start).plan()));
         addHandler(GetStatus.class, request -> reply(runner.status()));
         addHandler(AwaitEnd.class, request -> runner.onAwaitEnd());
-        addHandler(Retry.class, request -> runner.onRetry());
-        addHandler(Skip.class, skip -> runner.onSkip(skip.step()));
-        addHandler(Undo.class, undo -> runner.onUndo(undo.reason()));
-        addHandler(Due.class, due -> runner.onWakeup(due.turn()));
-        addHandler(Late.class, late -> runner.onStepDeadline(late.turn()));
+        addHandler(AwaitResult.class, request -> runner.onAwaitResult());
+        addHandler(Describe.class, request -> reply(runner.details()));
+        addHandler(Retry.class, request -> runner.repairs().onRetry());
+        addHandler(Skip.class, skip -> runner.repairs().onSkip(skip.step()));
+        addHandler(Undo.class, undo -> runner.repairs().onUndo(undo.reason()));
+        addHandler(
+                UndoAssumingNoEffect.class,
+                undo -> runner.repairs().onUndoAssumingNoEffect(undo.step(), undo.reason()));
+        addHandler(Due.class, due -> runner.inputs().onWakeup(due.turn()));
+        addHandler(Late.class, late -> runner.inputs().onStepDeadline(late.turn()));
         addHandler(
                 Returned.class,
-                call -> runner.onCallCompleted(call.turn(), call.before(), call.failure(), call.isRefused()));
+                call -> runner.inputs().onCallCompleted(call.tag(), call.before(), call.failure(), call.isRefused()));
+        addHandler(
+                StartChild.class,
+                start -> runner.onStartAsChild(
+                        ((StartChild<W, P>) start).plan(),
+                        new ParentLink(start.parentType(), start.parentId(), start.depth(), false, false)));
+        addHandler(ChildEnded.class, end -> runner.inputs().onChildEnded(end.childId(), end.isUndone(), end.reason()));
+        addHandler(UndoChild.class, undo -> runner.repairs().onUndoByParent(undo.reason()));
+        addHandler(ReleaseChild.class, request -> runner.onReleasedByParent());
         addHandler(Forget.class, request -> runner.onForget());
         behavior().initDurableState(WorkflowState.notStarted());
         behavior().handlers().setTaggedReplyHandler(runner);
@@ -150,6 +202,16 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         return new AwaitEnd<>();
     }
 
+    /** Like {@link #end}, but the reply also contains the final plan. */
+    public static <W extends Workflow<W, P>, P> Request<W, WorkflowResult<P>> awaitResult() {
+        return new AwaitResult<>();
+    }
+
+    /** Returns a request that queries what a workflow is waiting for, its branches and its recent history. */
+    public static <W extends Workflow<W, P>, P> Request<W, WorkflowDetails> describeRun() {
+        return new Describe<>();
+    }
+
     /**
      * Returns a request that retries a failed step or compensation now, instead of after its backoff. The request is
      * rejected if there is nothing to retry.
@@ -169,7 +231,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * <p>The request is rejected if the workflow is at another step, or if the step's message or call is in flight and
      * the workflow is not stuck.
      *
-     * @param step the name of the current step
+     * @param step the name of the current step, which skips its stuck branches if it has several, or the path of one
+     *     branch, such as {@code ship/17}
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> skip(String step) {
         return new Skip<>(step);
@@ -178,7 +241,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /**
      * Returns a request that aborts a workflow and compensates its completed steps, as soon as the outcome of the
      * current step is known. The request is rejected if the workflow has not started or has already completed all
-     * steps.
+     * steps. If the compensation cannot start yet, the reason in the reply says what it is waiting for.
      *
      * <p>A step that has succeeded, but is stuck because its result cannot be stored, is compensated too, with a plan
      * that lacks that result.
@@ -187,6 +250,21 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> undo(String reason) {
         return new Undo<>(sanitizeReason(reason));
+    }
+
+    /**
+     * Like {@link #undo}, but also declares that a call with an unknown outcome had no effect, so that the compensation
+     * of the earlier steps starts now. Check with the service first: if the call did take effect, nothing will reverse
+     * it. In that case send {@link #undo} and then {@link #skip}, which compensates the step too.
+     *
+     * @param step the name of the current step or the path of a branch. The request is rejected unless it has a call with
+     *     an unknown outcome
+     * @param reason reported by {@link WorkflowStatus#reason()}; truncated to 500 characters
+     */
+    public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> undoAssumingNoEffect(
+            String step, String reason) {
+        return new UndoAssumingNoEffect<>(
+                Objects.requireNonNull(step, "the step must not be null"), sanitizeReason(reason));
     }
 
     /**
@@ -202,12 +280,12 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      *
      * @param name identifies the step in stored workflows, so later releases must keep it
      * @param action returns the step's action from {@link #ask}, {@link #call}, {@link #callBlocking}, {@link #pause},
-     *     {@link #nothing} or {@link #refuse}. It can run more than once, so it must have no side effects
+     *     {@link #child}, {@link #nothing} or {@link #refuse}. It can run more than once, so it must have no side effects
      * @return the step, on which you can set a compensation, a deadline and other options
      * @throws IllegalStateException if the name is empty or already in use, or the constructor has returned
      */
     protected final <R> WorkflowStep<P, R> step(String name, Function<? super P, WorkflowAction<R>> action) {
-        return registerStep(new WorkflowStep<>(name, null, action), name);
+        return registerStep(new WorkflowStep<>(name, WorkflowGraph.Kind.ACTION, action), name);
     }
 
     /**
@@ -232,21 +310,207 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      *     constructor has returned
      */
     protected final <Q extends Request<W, Void>> WorkflowStep<P, Q> waitFor(String name, Class<Q> signalType) {
-        WorkflowStep<P, Q> step = registerStep(
-                new WorkflowStep<>(name, signalType, plan -> new WorkflowAction<>(new StepAction.AwaitSignal())), name);
-        if (behavior().handledRequestTypes().contains(signalType)) {
-            throw new IllegalStateException(getClass().getSimpleName() + " has two uses for "
-                    + signalType.getSimpleName() + ", one of them at the step [" + name
-                    + "]; give each waitFor(...) step its own request type");
+        return registerWait(name, List.of(new StepDefinition.SignalCase<>(signalType, null, null)));
+    }
+
+    /**
+     * Declares a step that waits for the first of several signals. Call this in the constructor.
+     *
+     * <pre>{@code
+     * waitForAny("decision",
+     *                 signal(Approve.class).keep(Plan::approvedBy).next("pay"),
+     *                 signal(Decline.class).next("notify"))
+     *         .within(Duration.ofDays(3))
+     *         .onTimeout("escalate");
+     * }</pre>
+     *
+     * <p>A signal that arrives early is stored as for {@link #waitFor}, and the step's other signals are rejected from
+     * then on. Several {@code waitForAny} steps may wait for the same type; each signal ends only one wait.
+     *
+     * @param name identifies the step in stored workflows, so later releases must keep it
+     * @param signals at least one, each with its own type
+     * @return the step, on which you can set a deadline and other options
+     * @throws IllegalStateException if the name is empty or in use, a {@code waitFor} step or a handler uses one of the
+     *     types, or the constructor has returned
+     */
+    @SafeVarargs
+    protected final WorkflowStep<P, Request<W, Void>> waitForAny(String name, WorkflowSignal<P, ?>... signals) {
+        List<StepDefinition.SignalCase<P>> cases = new ArrayList<>();
+        for (WorkflowSignal<P, ?> signal : signals) {
+            cases.add(signal.toCase());
         }
-        on(signalType, value -> runner.onSignal(step.definition(), value));
+        if (cases.isEmpty()
+                || cases.stream()
+                                .map(StepDefinition.SignalCase::type)
+                                .distinct()
+                                .count()
+                        < cases.size()) {
+            throw new IllegalStateException(
+                    "the step [" + name + "] must wait for at least one signal, and for each type only once");
+        }
+        return registerWait(name, cases);
+    }
+
+    /** Returns one of the signals for {@link #waitForAny}. Its type is a request to this workflow. */
+    // Not final, like other methods that were added later, because an existing subclass may already declare it.
+    protected <Q extends Request<W, Void>> WorkflowSignal<P, Q> signal(Class<Q> signalType) {
+        return new WorkflowSignal<>(signalType);
+    }
+
+    private <R> WorkflowStep<P, R> registerWait(String name, List<StepDefinition.SignalCase<P>> signals) {
+        WorkflowStep<P, R> step = registerStep(
+                new WorkflowStep<>(
+                        name, WorkflowGraph.Kind.WAIT, plan -> new WorkflowAction<>(new StepAction.AwaitSignal())),
+                name);
+        for (StepDefinition.SignalCase<P> signal : signals) {
+            if (!behavior().handledRequestTypes().contains(signal.type())) {
+                addHandler(signal.type(), value -> runner.onSignal((Request<?, ?>) value));
+            } else if (signal.keep() == null || !definition.isSharedSignal(signal.type())) {
+                throw new IllegalStateException(
+                        getClass().getSimpleName() + " has two uses for "
+                                + signal.type().getSimpleName() + ", one of them at the step [" + name
+                                + "]; give each waitFor(...) step its own request type, or use waitForAny(...) for all of them");
+            }
+        }
+        step.definition().setSignals(signals);
         return step;
+    }
+
+    /**
+     * Accepts signals for a workflow that has not been started, and keeps them for its steps. Call this in the
+     * constructor. By default such a signal is rejected, which tells the sender that the id is unknown.
+     *
+     * @param retention how long after the latest signal the stored signals are erased if the workflow is not started
+     * @throws IllegalArgumentException if {@code retention} is zero or negative
+     * @throws IllegalStateException if the constructor has returned
+     */
+    protected void acceptSignalsBeforeStart(Duration retention) {
+        behavior().handlers().requireInConstructor("acceptSignalsBeforeStart(...)");
+        if (retention.isNegative() || retention.isZero()) {
+            throw new IllegalArgumentException("the retention of early signals must be positive, was " + retention);
+        }
+        definition.setEarlySignalRetention(retention);
+    }
+
+    /**
+     * Declares a step that only selects the next one. The choice is stored, so a later release never makes it again. Call
+     * this in the constructor.
+     *
+     * <pre>{@code
+     * choose("size", plan -> plan.cents() > 100_000 ? "review" : "pay", "review", "pay");
+     * }</pre>
+     *
+     * @param name identifies the step in stored workflows, so later releases must keep it
+     * @param choice returns one of the targets, and must have no side effects. If it throws or returns anything else, the
+     *     workflow becomes stuck and tries again
+     * @param targets the names of steps, or {@link WorkflowStep#END}; the node refuses to start if one does not exist
+     * @throws IllegalStateException if the name is empty or in use, there is no target, or the constructor has returned
+     */
+    protected void choose(String name, Function<? super P, String> choice, String... targets) {
+        List<String> declared = List.of(targets);
+        if (declared.isEmpty()) {
+            throw new IllegalStateException("the step [" + name + "] must list the steps that it can choose");
+        }
+        WorkflowStep<P, Void> step = new WorkflowStep<>(name, WorkflowGraph.Kind.CHOICE, plan -> {
+            String target = choice.apply(plan);
+            if (target == null || !declared.contains(target)) {
+                throw new IllegalStateException(
+                        "the step [" + name + "] must choose one of " + declared + ", chose [" + target + "]");
+            }
+            return new WorkflowAction<>(new StepAction.Choice(target));
+        });
+        registerStep(step, name).definition().setChoices(declared);
+    }
+
+    /**
+     * Declares a step whose branches run at the same time. It completes when all of them have succeeded. Call this in the
+     * constructor.
+     *
+     * <pre>{@code
+     * parallel("prepare",
+     *         branch("charge", plan -> call(key -> payments.charge(key, plan.cents())))
+     *                 .undo(plan -> call(key -> payments.refund(key, plan.cents()))),
+     *         branch("courier", plan -> child(CourierSearch.class, plan.search())).keep(Plan::withCourier));
+     * }</pre>
+     *
+     * <p>When a branch fails, the others are stopped: their messages and calls are resolved, and their children are
+     * undone. Those that have succeeded are compensated, and the step then fails like any other.
+     *
+     * @param name identifies the step in stored workflows, so later releases must keep it
+     * @param branches 1 to 100 results of {@link #branch}, with different names
+     * @return the step, on which you can set a condition, a deadline and transitions
+     * @throws IllegalStateException if a name is empty or in use, an argument is not a new branch, or the constructor has
+     *     returned
+     */
+    @SafeVarargs
+    protected final WorkflowStep<P, Void> parallel(String name, WorkflowStep<P, ?>... branches) {
+        Map<String, StepDefinition<P, ?>> byName = new LinkedHashMap<>();
+        for (WorkflowStep<P, ?> branch : branches) {
+            StepDefinition<P, ?> declared = branch.definition();
+            if (!definition.claimBranch(declared) || byName.putIfAbsent(declared.name(), declared) != null) {
+                throw new IllegalStateException("[" + declared.name() + "] in the step [" + name
+                        + "] must be created with branch(...), used once, and have its own name");
+            }
+        }
+        if (byName.isEmpty() || byName.size() > Branches.MAX_CONCURRENCY) {
+            throw new IllegalStateException("the step [" + name + "] must have 1 to " + Branches.MAX_CONCURRENCY
+                    + " branches, had " + byName.size());
+        }
+        WorkflowStep<P, Void> step =
+                registerStep(new WorkflowStep<>(name, WorkflowGraph.Kind.PARALLEL, plan -> nothing()), name);
+        step.definition().setBranches(new ParallelBranches<>(List.copyOf(byName.values())));
+        return step;
+    }
+
+    /**
+     * Returns a branch for {@link #parallel}. A branch is like a step without a deadline or transitions. For a branch of
+     * several steps, return a {@link #child}.
+     *
+     * @param name identifies the branch within its step, so later releases must keep it
+     * @param action returns the branch's action, as for {@link #step}
+     * @throws IllegalStateException if the name is empty, or the constructor has returned
+     */
+    protected <R> WorkflowStep<P, R> branch(String name, Function<? super P, WorkflowAction<R>> action) {
+        behavior().handlers().requireInConstructor("the branch [" + name + "]");
+        if (Unicode.requireWellFormed("the name of a branch", name).isEmpty()) {
+            throw new IllegalStateException("the name of a branch must not be empty");
+        }
+        WorkflowStep<P, R> branch = new WorkflowStep<>(name, WorkflowGraph.Kind.ACTION, action);
+        definition.addBranch(branch.definition());
+        return branch;
+    }
+
+    /**
+     * Declares a step that runs an action for each item of a collection in the plan, with a limit on how many run at once.
+     * Failures are handled as for {@link #parallel}, and no further item starts after one. Call this in the constructor.
+     *
+     * <p>The step is refused if there are more than 1,000 items, or if a key is empty, longer than 200 characters or used
+     * twice.
+     *
+     * @param name identifies the step in stored workflows, so later releases must keep it
+     * @param items returns the items, which the plan must keep for as long as they may be compensated
+     * @param key returns the text that identifies an item in the stored workflow, in its status and in idempotency keys
+     * @param action returns the action for one item, as for {@link #step}
+     * @return the step, on which you can set the concurrency, a compensation and other options
+     * @throws IllegalStateException if the name is empty or already in use, or the constructor has returned
+     */
+    protected <I, R> ForEachStep<P, I, R> forEach(
+            String name,
+            Function<? super P, ? extends Collection<? extends I>> items,
+            Function<? super I, String> key,
+            BiFunction<? super P, ? super I, WorkflowAction<R>> action) {
+        WorkflowStep<P, Void> step =
+                registerStep(new WorkflowStep<>(name, WorkflowGraph.Kind.FOR_EACH, plan -> nothing()), name);
+        ItemBranches<P, I, R> branches = new ItemBranches<>(
+                step.definition(), items, key, (plan, item) -> step.unwrap("forEach", action.apply(plan, item)));
+        step.definition().setBranches(branches);
+        return new ForEachStep<>(step, branches);
     }
 
     private <R> WorkflowStep<P, R> registerStep(WorkflowStep<P, R> step, String name) {
         behavior().handlers().requireInConstructor("the step [" + name + "]");
         Unicode.requireWellFormed("the name of a step", name);
-        if (name.isEmpty() || !runner.addStep(step.definition())) {
+        if (name.isEmpty() || !definition.addStep(step.definition())) {
             throw new IllegalStateException(getClass().getSimpleName() + " must have only one step with the name ["
                     + name + "], and step names must not be empty");
         }
@@ -260,7 +524,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /**
      * Erases each workflow of this type automatically some time after it has finished. Call this in the constructor. By
      * default, a finished workflow is kept until it receives {@link #forget}, so that a repeated {@link #start} cannot
-     * run it again.
+     * run it again. For a {@linkplain #child child}, the time starts when its parent can no longer undo it.
      *
      * @param duration how long to keep a finished workflow; zero or less erases it immediately, and a duration that is
      *     too long to represent means never
@@ -268,7 +532,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      */
     protected final void forgetAfter(Duration duration) {
         behavior().handlers().requireInConstructor("forgetAfter(...)");
-        runner.setRetention(duration);
+        definition.setRetention(duration);
     }
 
     /**
@@ -324,6 +588,25 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     }
 
     /**
+     * Returns an action that runs another workflow and waits for its end. The result is the child's final plan. If the
+     * child is undone, the step is rejected.
+     *
+     * <p>Compensating the step undoes the child, even if it has completed, unless the step declares its own
+     * {@link WorkflowStep#undo} or is part of a loop. Muster derives the child's id, and erases the child when the parent
+     * can no longer undo it, or later if the child calls {@link #forgetAfter}. Children can be nested 16 deep.
+     *
+     * @throws IllegalArgumentException if the type is not registered
+     */
+    protected <C extends Workflow<C, Q>, Q> WorkflowAction<Q> child(Class<C> type, Q plan) {
+        Objects.requireNonNull(plan, "the plan of a workflow must not be null");
+        OutboxTarget target = OutboxTarget.of(entity(type, id()));
+        String ownType = WireNames.nameOf(getClass());
+        return new WorkflowAction<>(new StepAction.StartChild(
+                target.entityName().type(),
+                depth -> target.encodeRequest(new StartChild<C, Q>(plan, ownType, id(), depth))));
+    }
+
+    /**
      * Returns an action that waits before the next step. The wait is stored as a reminder, so it survives passivation
      * and restarts.
      *
@@ -361,9 +644,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         return runner.plan();
     }
 
-    /** Returns the names of the steps in the order of their declaration. */
-    final List<String> stepNames() {
-        return runner.stepNames();
+    final WorkflowDefinition<P> definition() {
+        return definition;
     }
 
     /** Resumes the work that was in progress when the workflow was passivated or its node failed. */
@@ -375,8 +657,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /** Gives the {@link WorkflowRunner} access to this workflow's protected and package-private members. */
     private final class RunnerHost implements WorkflowHost<W, P> {
         @Override
-        public Class<?> workflowClass() {
-            return Workflow.this.getClass();
+        public void sendRetryToSelf() {
+            self().tell(new Retry<W, P>());
         }
 
         @Override
@@ -413,8 +695,33 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
 
         @Override
         public Request<W, Void> createCallCompletedRequest(
-                int turn, int failuresBefore, String failure, boolean isRefused) {
-            return new Returned<W, P>(turn, failuresBefore, failure, isRefused);
+                String tag, int failuresBefore, String failure, boolean isRefused) {
+            return new Returned<W, P>(tag, failuresBefore, failure, isRefused);
+        }
+
+        @Override
+        public Request<W, ?> createStartRequest(P plan) {
+            return new Start<W, P>(plan);
+        }
+
+        @Override
+        public Request<W, ?> createResultRequest() {
+            return new AwaitResult<W, P>();
+        }
+
+        @Override
+        public Request<W, Void> createChildEndedRequest(String childId, boolean isUndone, String reason) {
+            return new ChildEnded<W, P>(childId, isUndone, reason);
+        }
+
+        @Override
+        public Request<W, Void> createUndoChildRequest(String reason) {
+            return new UndoChild<W, P>(reason);
+        }
+
+        @Override
+        public Request<W, Void> createReleaseChildRequest() {
+            return new ReleaseChild<W, P>();
         }
     }
 }

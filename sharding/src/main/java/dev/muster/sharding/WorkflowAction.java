@@ -5,7 +5,7 @@ import dev.muster.sharding.workflow.StepAction;
 /**
  * The action that a step function or compensation of a {@link Workflow} returns for Muster to perform. Create one with
  * {@link Workflow#ask}, {@link Workflow#call}, {@link Workflow#callBlocking}, {@link Workflow#pause},
- * {@link Workflow#nothing} or {@link Workflow#refuse}.
+ * {@link Workflow#child}, {@link Workflow#nothing} or {@link Workflow#refuse}.
  *
  * @param <R> the type of the action's result, which {@link WorkflowStep#keep} receives
  */

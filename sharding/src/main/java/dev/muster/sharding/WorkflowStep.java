@@ -3,12 +3,14 @@ package dev.muster.sharding;
 import dev.muster.sharding.workflow.StepAction;
 import dev.muster.sharding.workflow.StepDefinition;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One step of a {@link Workflow}, as returned by {@link Workflow#step} and {@link Workflow#waitFor}. Its methods set
+ * One step or branch of a {@link Workflow}, as returned by {@link Workflow#step} and its siblings. Its methods set
  * the step's options, and are meant to be chained in the workflow's constructor:
  *
  * <pre>{@code
@@ -23,28 +25,140 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the type of the step's result
  */
 public final class WorkflowStep<P, R> {
+    /** The target of a transition that completes the workflow, as in {@code next(WorkflowStep.END)}. */
+    public static final String END = "";
+
     private static final Duration MAX_BACKOFF = Duration.ofMillis(Long.MAX_VALUE);
 
     private final String name;
     private final StepDefinition<P, R> definition;
 
-    WorkflowStep(String name, @Nullable Class<?> signalType, Function<? super P, WorkflowAction<R>> action) {
+    WorkflowStep(String name, WorkflowGraph.Kind kind, Function<? super P, WorkflowAction<R>> action) {
         this.name = name;
-        this.definition = new StepDefinition<>(name, signalType, plan -> unwrap("step", action.apply(plan)));
+        this.definition = new StepDefinition<>(name, kind, plan -> unwrap("step", action.apply(plan)));
     }
 
     /**
      * Declares the step's compensation, which runs if the workflow is aborted after this step has completed. By default
      * a step has none, and is skipped during compensation.
      *
-     * <p>If the compensation is rejected or fails, the workflow becomes stuck and retries it with backoff.
+     * <p>If the compensation is rejected or fails, the workflow becomes stuck and retries it with backoff. A step
+     * that can complete more than once, because it is part of a loop, cannot have a compensation.
      *
      * @param compensation returns the action that reverses the step. Like a step function, it can run more than once
      *     and must have no side effects
      * @return this step
      */
     public WorkflowStep<P, R> undo(Function<? super P, ? extends WorkflowAction<?>> compensation) {
-        definition.setCompensation(compensation == null ? null : plan -> unwrap("undo", compensation.apply(plan)));
+        definition.setCompensation(
+                compensation == null ? null : (plan, context) -> unwrap("undo", compensation.apply(plan)));
+        return this;
+    }
+
+    /**
+     * Like {@link #undo}, for a compensation that depends on why it runs.
+     *
+     * <pre>{@code
+     * .undoWith((plan, why) -> call(key -> payments.refund(key, why.originalKey(), why.reason())))
+     * }</pre>
+     *
+     * @return this step
+     */
+    public WorkflowStep<P, R> undoWith(BiFunction<? super P, UndoContext, ? extends WorkflowAction<?>> compensation) {
+        Objects.requireNonNull(compensation, "the function of undoWith(...) must not be null");
+        definition.setCompensation((plan, context) -> unwrap("undo", compensation.apply(plan, context)));
+        return this;
+    }
+
+    /**
+     * Declares that the compensation is safe even if the step's call never arrived. When the step fails or the workflow is
+     * aborted, Muster then runs the compensation at once, instead of repeating the call until its outcome is known.
+     *
+     * <p>The plan lacks the call's result in that case, and the call may still reach the service <em>after</em> the
+     * compensation. The service must therefore remember the cancellation, for example by
+     * {@link UndoContext#originalKey()}.
+     *
+     * @return this step
+     */
+    public WorkflowStep<P, R> undoEvenIfUnknown() {
+        definition.allowUndoOfUnknownOutcome();
+        return this;
+    }
+
+    /**
+     * Declares that an attempt at the step's call had no effect if it fails with this exception, or with one that it
+     * caused. This has the same effect as throwing {@link CallHadNoEffect}. Call it once for each type.
+     *
+     * <pre>{@code
+     * .retry(5, Duration.ofSeconds(2)).noEffectOn(ConnectException.class)
+     * }</pre>
+     *
+     * @return this step
+     */
+    public WorkflowStep<P, R> noEffectOn(Class<? extends Throwable> failureType) {
+        definition.addNoEffectType(Objects.requireNonNull(failureType, "the type of noEffectOn(...) must not be null"));
+        return this;
+    }
+
+    /**
+     * Runs the step only if a condition holds when the workflow reaches it. Otherwise the workflow continues where it
+     * would have after a success, and the step is never compensated.
+     *
+     * @param condition must have no side effects. If it throws, the workflow becomes stuck and tries again
+     * @return this step
+     */
+    public WorkflowStep<P, R> when(Predicate<? super P> condition) {
+        definition.setCondition(Objects.requireNonNull(condition, "the condition of when(...) must not be null"));
+        return this;
+    }
+
+    /**
+     * Sets the step that follows this one. The default is the step that is declared next. A jump back makes a loop, in
+     * which each pass has its own idempotency keys. To decide by the plan, use {@link Workflow#choose}.
+     *
+     * @param target the name of a step, or {@link #END}; the node refuses to start if there is no such step
+     * @return this step
+     */
+    public WorkflowStep<P, R> next(String target) {
+        definition.setNext(Objects.requireNonNull(target, "the target of next(...) must not be null"));
+        return this;
+    }
+
+    /**
+     * Continues at another step, instead of aborting the workflow, if this step misses its {@linkplain #within deadline}.
+     * A message or call that is under way is resolved first. If it turns out to have succeeded, the step completes
+     * normally.
+     *
+     * @param target the name of a step, or {@link #END}
+     * @return this step
+     */
+    public WorkflowStep<P, R> onTimeout(String target) {
+        return addDetour(UndoContext.Cause.TIMED_OUT, target);
+    }
+
+    /**
+     * Continues at another step, instead of aborting the workflow, if this step is rejected.
+     *
+     * @param target the name of a step, or {@link #END}
+     * @return this step
+     */
+    public WorkflowStep<P, R> onRefused(String target) {
+        return addDetour(UndoContext.Cause.REFUSED, target);
+    }
+
+    /**
+     * Continues at another step, instead of aborting the workflow, if this step's call uses up its {@linkplain #retry
+     * attempts}. An unknown outcome is resolved first, unless the step declares {@link #undoEvenIfUnknown}.
+     *
+     * @param target the name of a step, or {@link #END}
+     * @return this step
+     */
+    public WorkflowStep<P, R> onRetriesExhausted(String target) {
+        return addDetour(UndoContext.Cause.RETRIES_EXHAUSTED, target);
+    }
+
+    private WorkflowStep<P, R> addDetour(UndoContext.Cause cause, String target) {
+        definition.addDetour(cause, Objects.requireNonNull(target, "the target of a transition must not be null"));
         return this;
     }
 
@@ -74,7 +188,8 @@ public final class WorkflowStep<P, R> {
      *
      * <p>When the attempts are used up, the workflow is aborted. Because a failed attempt may still have taken effect,
      * Muster keeps repeating the call with the same idempotency key until its outcome is known, and only then starts
-     * the compensation.
+     * the compensation. See {@link #noEffectOn}, {@link #undoEvenIfUnknown} and {@link #onRetriesExhausted} for the
+     * alternatives.
      *
      * @param maxAttempts the number of attempts, including the first; at least 1
      * @param firstBackoff the wait after the first failure, at least 1 ms. It doubles with each further failure, up to
@@ -114,7 +229,7 @@ public final class WorkflowStep<P, R> {
         return definition;
     }
 
-    private StepAction unwrap(String declaringMethod, @Nullable WorkflowAction<?> action) {
+    StepAction unwrap(String declaringMethod, @Nullable WorkflowAction<?> action) {
         if (action == null) {
             throw new IllegalStateException("the function of " + declaringMethod + "(...) for [" + name
                     + "] returned null; return nothing() if there is nothing to do");

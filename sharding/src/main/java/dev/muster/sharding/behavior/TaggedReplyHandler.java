@@ -27,10 +27,11 @@ public interface TaggedReplyHandler {
     void requireKnownTag(String tag);
 
     /**
-     * Returns the handler for a reply.
+     * Returns the handler for a reply, or null if the reply needs none.
      *
      * @throws ReleaseMismatchException if the reply cannot be accepted now; it is delivered again later
      */
+    @Nullable
     Supplier<Effect<?>> handlerForReply(String tag, @Nullable Object reply);
 
     /** Handles the receiver's rejection. */

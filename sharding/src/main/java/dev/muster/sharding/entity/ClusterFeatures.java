@@ -15,6 +15,11 @@ public interface ClusterFeatures {
         return true;
     }
 
+    /** Returns whether all members can continue workflows with loops, detours, branches and children. */
+    default boolean supportsWorkflowGraphs() {
+        return true;
+    }
+
     /**
      * Returns whether the store rejects a former owner's events for this entity type at write time, as opposed to
      * detecting them at recovery.

@@ -6,6 +6,8 @@ import dev.muster.sharding.delivery.DeliveryEntry;
 import dev.muster.sharding.delivery.DeliveryRecord;
 import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.ReplyStatus;
+import dev.muster.sharding.saga.WorkflowState;
+import dev.muster.sharding.schema.EntitySchema;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +17,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReleaseGate {
     private ReleaseGate() {}
+
+    /**
+     * Checks a workflow's state. An earlier version of Muster would ignore its flow instead of failing to read it, so
+     * comparing the value with that version's schema finds nothing.
+     *
+     * @throws ReleaseMismatchException when the write has to wait until the rollout is over
+     */
+    static void checkWorkflowState(EntityTypeContext typeContext, Object state) {
+        if (state instanceof WorkflowState<?> workflow && workflow.flow() != null) {
+            EntitySchema reader = typeContext.rollout().readerSchema();
+            if (!typeContext.features().supportsWorkflowGraphs()
+                    || (reader != null && !reader.supportsWorkflowGraphs())) {
+                throw new ReleaseMismatchException(
+                        "an earlier version of Muster is running or may be rolled back to, and cannot continue a workflow with loops, failure transitions, branches or children");
+            }
+        }
+    }
 
     /**
      * Checks the messages and reminders that a handler created. Those that are only stored again were checked before.

@@ -45,6 +45,7 @@ final class WriteEncoder {
                     events, () -> prepareDeliveryChanges(typeContext, instance, observation, isFromCaller));
         }
         if (effect instanceof BehaviorOutput.Save save) {
+            ReleaseGate.checkWorkflowState(typeContext, save.state());
             Object state = rollout.roundTripState(protocol, save.state());
             if (!state.equals(save.state())) {
                 behavior.replacePendingState(state);

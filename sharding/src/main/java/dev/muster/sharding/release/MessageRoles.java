@@ -22,6 +22,9 @@ public final class MessageRoles {
     /** The role of a member that can also read outbox messages and reminders that carry a trace context. */
     public static final String STORED_TRACES = MembershipView.INTERNAL_ROLE_PREFIX + "stored-traces";
 
+    /** The role of a member that can continue workflows with loops, detours, branches and children. */
+    public static final String WORKFLOW_GRAPHS = MembershipView.INTERNAL_ROLE_PREFIX + "workflow-graphs";
+
     private MessageRoles() {}
 
     /**

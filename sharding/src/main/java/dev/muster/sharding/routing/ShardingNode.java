@@ -333,6 +333,11 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     }
 
     @Override
+    public boolean supportsWorkflowGraphs() {
+        return allMembersMatch(roles -> hasRoleIfSelfHasIt(roles, MessageRoles.WORKFLOW_GRAPHS));
+    }
+
+    @Override
     public boolean supportsJournalFence(String typeName) {
         return !unfencedTypes.contains(typeName) && !unfencedTypes.contains("*");
     }

@@ -2,35 +2,39 @@ package dev.muster.sharding.saga;
 
 import dev.muster.membership.wire.Pure;
 import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.UndoContext.Cause;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine that takes one workflow through its steps and, after an abort, back through their compensations.
+ * The state machine that takes one workflow through its {@link StepGraph} and, after an abort, back through the
+ * compensations of its completed steps. Each branch of a step is a saga too, with a graph of one step.
  *
  * <pre>
  *   NEW --start--&gt; RUNNING --the last step succeeded--&gt; DONE
- *                     |
- *                  a step was rejected, or the workflow was aborted
- *                     v
- *                  UNDOING --nothing is left to compensate--&gt; UNDONE
+ *                   |   ^                                 |
+ *        a step failed  its detour is taken        the parent undoes it
+ *                   v   |                                 |
+ *                  UNDOING &lt;------------------------------+
+ *                     +--nothing is left to compensate--&gt; UNDONE
  * </pre>
  *
- * <p>The {@code WorkflowRunner} creates an instance from the stored {@link SagaProgress} and passes it one input. While
- * {@link #shouldRunStepFunction()} is true, the runner runs the current step's function and reports the result, usually
- * through {@link #onStepActionStarted}. It then stores the new progress. Every change of step increments a sequence
- * number, the <em>turn</em>. Asynchronous inputs carry the turn that caused them, and those of an earlier turn are
- * ignored.
+ * <p>A {@code Transition} creates an instance from the stored state and passes it one input. While
+ * {@link #shouldRunStepFunction()} is true, it runs the current step's function and reports the result, usually through
+ * {@link #onStepActionStarted}. It then stores the new state. Every change of step increments a sequence number, the
+ * <em>turn</em>. Asynchronous inputs carry the turn that caused them, and those of an earlier turn are ignored.
  *
- * <p>A workflow is aborted when a call has used up its attempts, when a step misses its deadline, or when an operator
- * requests it. If the current step may have taken effect, compensation starts only after its outcome is known, which
- * for a call means repeating it with the same idempotency key. Only the external service can resolve an unknown
- * outcome, so the workflow is stuck if the step function stops returning the call. It is also stuck if a step has
- * succeeded but its result cannot be stored in the plan.
+ * <p>A step <em>fails</em> when it is rejected, uses up its attempts or misses its deadline. If the step has a
+ * <em>detour</em> for that failure, the workflow continues there; otherwise it is aborted, as it is on request. If the
+ * step may have taken effect, neither happens until its outcome is known, which for a call means repeating it with the
+ * same idempotency key. Only the external service can resolve an unknown outcome, so the workflow is stuck if the step
+ * function stops returning the call. It is also stuck if a step has succeeded but its result cannot be stored in the
+ * plan. A step that has partly taken effect, or whose compensation is safe without knowing, is compensated before its
+ * detour is taken.
  *
- * <p>Steps are identified by name, because a release may add, remove or reorder them. The next step is the first
- * uncompleted one after the most recently completed step. If the current step does not exist in this release, the
+ * <p>Steps are identified by name, because a release may add, remove or reorder them. A completed step is entered again
+ * only if it is part of a loop, and then in a new <em>pass</em>. If the current step does not exist in this release, the
  * workflow is stuck until a release restores it or an operator skips it.
  *
  * <p>Not thread safe; confined to the workflow's entity.
@@ -43,7 +47,7 @@ public final class Saga {
     private static final long MAX_BACKOFF_MILLIS = 3_600_000;
     private static final int MAX_DOUBLINGS = 20;
 
-    private final List<StepPolicy> policies;
+    private final StepGraph graph;
     private SagaPhase phase;
     private String step;
     private AwaitedInput awaited;
@@ -56,15 +60,20 @@ public final class Saga {
     private String abortReason;
     private final List<String> completedSteps;
     private final List<String> stepsWithPendingResult;
+    private FlowState flow;
+    private SagaHistory history;
     private boolean shouldRunStepFunction;
 
-    /**
-     * Restores the state machine from its stored progress.
-     *
-     * @param policies the steps of this release, in the order of their declaration
-     */
+    /** Restores a saga that has no loops, detours or branches. */
     public Saga(List<StepPolicy> policies, SagaProgress stored) {
-        this.policies = policies;
+        this(new StepGraph(policies), stored, FlowState.EMPTY, SagaHistory.EMPTY);
+    }
+
+    /** Restores the state machine from its stored state. */
+    public Saga(StepGraph graph, SagaProgress stored, FlowState flow, SagaHistory history) {
+        this.graph = graph;
+        this.flow = flow;
+        this.history = history;
         this.phase = stored.phase();
         this.step = stored.step();
         this.awaited = stored.awaited();
@@ -104,10 +113,49 @@ public final class Saga {
         return shouldRunStepFunction;
     }
 
+    public FlowState flow() {
+        return flow;
+    }
+
+    /** Replaces the flow state after a change to its branches, signals or parent. */
+    public void setFlow(FlowState newFlow) {
+        flow = newFlow;
+        dropBranchesIfFinal();
+    }
+
+    public SagaHistory history() {
+        return history;
+    }
+
+    /** Adds an entry for the current step to the history. */
+    public void addHistoryEntry(String text, long nowMillis) {
+        int pass = flow.passOf(step);
+        history = history.withEntry(nowMillis, step, pass == 1 ? text : "pass " + pass + ": " + text);
+    }
+
+    /** Returns whether the current step has failed or the workflow was aborted, so that no new work may start. */
+    public boolean isFailing() {
+        return !abortReason.isEmpty() || flow.detour() != null;
+    }
+
+    /** Returns the failure that is being resolved or compensated. */
+    public SagaHistory.Failure failure() {
+        SagaHistory.Failure failure = history.failure();
+        return failure != null && (flow.detour() != null || failure.reason().equals(abortReason))
+                ? failure
+                : new SagaHistory.Failure(Cause.UNKNOWN, "", abortReason);
+    }
+
+    /** Returns whether the workflow may run further steps, as opposed to only compensations. */
+    public boolean canContinue() {
+        return abortReason.isEmpty() && phase != SagaPhase.DONE && phase != SagaPhase.UNDONE;
+    }
+
     /** Starts the workflow at its first step. */
     public void start(long nowMillis) {
         phase = SagaPhase.RUNNING;
-        advanceToNextStep(nowMillis);
+        addHistoryEntry("started", nowMillis);
+        goTo(graph.declaredAfter(""), nowMillis);
     }
 
     /**
@@ -125,7 +173,7 @@ public final class Saga {
         awaited = awaitedInput;
         // If the outcome is unknown, the workflow stays stuck until the call has returned.
         boolean hasRecovered = isStuck && !isOutcomeUnknown;
-        if (hasRecovered && (abortReason.isEmpty() || awaitedInput == AwaitedInput.TIME)) {
+        if (hasRecovered && (!isFailing() || awaitedInput == AwaitedInput.TIME)) {
             failures = 0;
             lastFailure = "";
             isStuck = false;
@@ -142,7 +190,7 @@ public final class Saga {
      */
     public void onRejectedByStepFunction(String reason, long nowMillis) {
         if (mayStepHaveSucceeded()) {
-            abort(reason, nowMillis);
+            markFailed(Cause.REFUSED, reason, nowMillis);
             recordFailure(
                     "an earlier attempt at [" + step + "] may have succeeded, and the step now refuses: " + reason,
                     true);
@@ -155,35 +203,65 @@ public final class Saga {
         return phase == SagaPhase.RUNNING && isOutcomeUnknown;
     }
 
-    /**
-     * Completes the current step or compensation and moves on. An aborted workflow starts compensating now, unless this
-     * was its last step and has no compensation, in which case it completes normally.
-     */
+    /** Completes the current step or compensation, and continues with the step's usual successor. */
     public void onStepSucceeded(int stepTurn, long nowMillis) {
+        onStepSucceeded(stepTurn, null, nowMillis);
+    }
+
+    /**
+     * Completes the current step or compensation and moves on. A step that has failed, but succeeded after all, does not
+     * take its detour. An aborted workflow starts compensating now, unless this was its last step and has no
+     * compensation, in which case it completes normally.
+     *
+     * @param target the step that a signal has selected; null for the usual successor
+     */
+    public void onStepSucceeded(int stepTurn, @Nullable String target, long nowMillis) {
         if (isStale(stepTurn)) {
             return;
         }
         shouldRunStepFunction = false;
         if (phase == SagaPhase.UNDOING) {
+            addHistoryEntry("compensated", nowMillis);
             completedSteps.remove(step);
-            compensatePreviousStep(nowMillis);
+            endFailedStep(nowMillis);
             return;
         }
+        addHistoryEntry("completed", nowMillis);
         completedSteps.add(step);
         stepsWithPendingResult.remove(step);
-        StepPolicy policy = findPolicy(step);
-        boolean isLastStepWithoutCompensation = findNextStep() == null && (policy == null || !policy.hasCompensation());
-        if (abortReason.isEmpty() || isLastStepWithoutCompensation) {
+        flow = flow.withDetour(null);
+        String next = skipCompletedSteps(target == null ? findSuccessor() : target);
+        ParentLink parent = flow.parent();
+        boolean isIrreversibleEnd =
+                next.equals(StepGraph.END) && !hasCompensation(step) && (parent == null || !parent.isUndoRequested());
+        if (abortReason.isEmpty() || isIrreversibleEnd) {
             abortReason = "";
-            advanceToNextStep(nowMillis);
+            history = history.withFailure(null);
+            if (flow.fanOuts().containsKey(step) && graph.isRepeatable(step)) {
+                flow = flow.withoutFanOut(step); // A loop runs in constant space.
+            }
+            goTo(next, nowMillis);
         } else {
             compensatePreviousStep(nowMillis);
         }
     }
 
+    /** Leaves a step whose condition is false. It does not count as completed, so it is never compensated. */
+    public void onConditionFalse(long nowMillis) {
+        addHistoryEntry("skipped, because its condition is false", nowMillis);
+        stepsWithPendingResult.remove(step);
+        goTo(findSuccessor(), nowMillis);
+    }
+
+    /** Leaves a {@code choose} step for the step that its function has returned. */
+    public void onChoice(String target, long nowMillis) {
+        addHistoryEntry(target.equals(StepGraph.END) ? "chose to end" : "chose [" + target + "]", nowMillis);
+        goTo(target, nowMillis);
+    }
+
     /**
-     * Handles a rejection, which proves that the action had no effect. A rejected step starts the compensation, and a
-     * rejected compensation makes the workflow stuck.
+     * Handles a rejection, which proves that the action had no effect. A rejected step has failed, and a rejected
+     * compensation makes the workflow stuck.
      */
     public void onStepRejected(int stepTurn, String reason, long nowMillis) {
         if (isStale(stepTurn)) {
@@ -191,42 +269,68 @@ public final class Saga {
         }
         if (phase == SagaPhase.UNDOING) {
             recordFailure(reason, true);
-            return;
-        }
-        if (progress().hasUnstoredResult()) {
+        } else if (progress().hasUnstoredResult()) {
             recordFailure(
                     "the call of [" + step + "] succeeded, but was refused when it was repeated: " + reason, true);
-            return;
+        } else {
+            failWithoutEffect(Cause.REFUSED, reason, nowMillis);
         }
-        if (abortReason.isEmpty()) {
-            abortReason = normalizeReason(reason);
-        }
-        compensatePreviousStep(nowMillis);
+    }
+
+    /** Ends the current step, which is known to have had no effect or to have been reversed already. */
+    public void failWithoutEffect(Cause cause, String reason, long nowMillis) {
+        markFailed(cause, reason, nowMillis);
+        endFailedStep(nowMillis);
+    }
+
+    /** Handles a failed call whose outcome is unknown. */
+    public void onCallFailed(int stepTurn, int failuresAtCallStart, String reason) {
+        onCallFailed(stepTurn, failuresAtCallStart, reason, false, sinceMillis);
     }
 
     /**
-     * Handles a failed call whose outcome is unknown, and aborts the workflow if the step has used up its attempts.
+     * Handles a failed attempt at a call. The step has failed if it has used up its attempts.
      *
      * @param failuresAtCallStart the step's failure count when the attempt began, which ensures that an attempt that
      *     has already timed out is not counted twice
+     * @param hadNoEffect whether this attempt is known to have had no effect. That says nothing about earlier ones
      */
-    public void onCallFailed(int stepTurn, int failuresAtCallStart, String reason) {
+    public void onCallFailed(
+            int stepTurn, int failuresAtCallStart, String reason, boolean hadNoEffect, long nowMillis) {
         if (isStale(stepTurn) || awaited != AwaitedInput.CALL || failuresAtCallStart != failures) {
             return;
         }
-        isOutcomeUnknown = true;
-        StepPolicy policy = findPolicy(step);
-        if (phase == SagaPhase.RUNNING
-                && abortReason.isEmpty()
-                && policy != null
-                && failures + 1 >= policy.maxAttempts()) {
-            abortReason = normalizeReason(reason);
-        }
+        isOutcomeUnknown |= !hadNoEffect;
+        StepPolicy policy = graph.find(step);
+        boolean isLastAttempt = phase == SagaPhase.RUNNING && policy != null && failures + 1 >= policy.maxAttempts();
         recordFailure(
                 reason,
                 phase == SagaPhase.UNDOING
-                        || !abortReason.isEmpty()
+                        || isLastAttempt
+                        || isFailing()
                         || progress().hasUnstoredResult());
+        if (isLastAttempt) {
+            markFailed(Cause.RETRIES_EXHAUSTED, reason, nowMillis);
+        }
+        if (phase == SagaPhase.RUNNING && isFailing()) {
+            endFailedStepIfResolved(nowMillis);
+        }
+    }
+
+    /**
+     * Shows the state of the current step's branches as the step's own.
+     *
+     * @param failure the failure of a branch; empty if none has failed
+     */
+    public void onBranchesPending(int branchFailures, String failure, boolean isAnyStuck) {
+        failures = branchFailures;
+        lastFailure = Unicode.truncate(failure, MAX_REASON_LENGTH);
+        isStuck = isAnyStuck;
+    }
+
+    /** Ends a step that has failed, after all its branches are resolved. Those that took effect are compensated. */
+    public void onBranchesFailed(long nowMillis) {
+        compensateCurrentStep(nowMillis);
     }
 
     /** Marks the workflow as stuck because the current step's function or its {@code keep} function has failed. */
@@ -266,12 +370,12 @@ public final class Saga {
         if (isStale(stepTurn)) {
             return;
         }
-        if (findPolicy(step) == null) {
+        if (graph.find(step) == null) {
             markStepMissing();
         } else if (awaited == AwaitedInput.RETRY || awaited == AwaitedInput.VALUE) {
             requestStepFunctionRun(); // A new release may have changed a step that waits for a signal.
         } else if (awaited == AwaitedInput.CALL) {
-            onCallFailed(stepTurn, failures, "no answer in time");
+            onCallFailed(stepTurn, failures, "no answer in time", false, nowMillis);
         } else if (awaited == AwaitedInput.TIME) {
             onStepSucceeded(stepTurn, nowMillis);
         } else if (progress().hasUnstoredResult()) {
@@ -279,49 +383,131 @@ public final class Saga {
         }
     }
 
-    /**
-     * Aborts the workflow because a step has missed its deadline. Does nothing if the workflow has already left that
-     * step.
-     */
+    /** Fails a step that has missed its deadline. Does nothing if the workflow has already left that step. */
     public void onStepDeadline(int stepTurn, String reason, long nowMillis) {
         if (!isStale(stepTurn) && phase == SagaPhase.RUNNING) {
-            abort(reason, nowMillis);
+            fail(Cause.TIMED_OUT, reason, nowMillis);
         }
     }
 
-    /**
-     * Aborts the workflow. Compensation starts immediately, unless the current step may have taken effect; it then
-     * starts once the step's outcome is known.
-     */
+    /** Aborts the workflow on request. See {@link #fail}. */
     public void abort(String reason, long nowMillis) {
-        boolean mayHaveTakenEffect = awaited == AwaitedInput.ANSWER || awaited == AwaitedInput.CALL || isOutcomeUnknown;
-        if (!mayHaveTakenEffect) {
-            onStepRejected(turn, reason, nowMillis);
-        } else if (abortReason.isEmpty()) {
-            abortReason = normalizeReason(reason);
-        }
-    }
-
-    /** Aborts the workflow at a step that is known to have succeeded, so that this step is compensated too. */
-    public void abortAfterStepSucceeded(String reason, long nowMillis) {
-        if (abortReason.isEmpty()) {
-            abortReason = normalizeReason(reason);
-        }
-        onStepSucceeded(turn, nowMillis);
+        fail(Cause.REQUESTED, reason, nowMillis);
     }
 
     /**
-     * Returns whether the signal for the given step can be accepted now. A signal may arrive before the workflow
-     * reaches its step.
+     * Fails the current step. The workflow takes the step's detour or starts compensating immediately, unless the step
+     * may have taken effect; it then does so once the step's outcome is known. A completed workflow is reopened, which
+     * only its parent may do.
+     */
+    public void fail(Cause cause, String reason, long nowMillis) {
+        markFailed(cause, reason, nowMillis);
+        if (phase == SagaPhase.DONE) {
+            compensatePreviousStep(nowMillis);
+        } else if (phase == SagaPhase.RUNNING) {
+            endFailedStepIfResolved(nowMillis);
+        }
+    }
+
+    /** Aborts the workflow on request at a step that is known to have succeeded. */
+    public void abortAfterStepSucceeded(String reason, long nowMillis) {
+        failAfterStepSucceeded(Cause.REQUESTED, reason, nowMillis);
+    }
+
+    /** Fails a step that is known to have succeeded, so that this step is compensated too. */
+    public void failAfterStepSucceeded(Cause cause, String reason, long nowMillis) {
+        markFailed(cause, reason, nowMillis);
+        if (flow.detour() == null) {
+            onStepSucceeded(turn, nowMillis);
+        } else {
+            compensateCurrentStep(nowMillis);
+        }
+    }
+
+    /** Decides between a detour and an abort. The first failure of a step decides, but a request overrides a detour. */
+    private void markFailed(Cause cause, String reason, long nowMillis) {
+        boolean isRequest = cause == Cause.REQUESTED || cause == Cause.PARENT;
+        if (!abortReason.isEmpty() || (flow.detour() != null && !isRequest)) {
+            return;
+        }
+        StepPolicy policy = graph.find(step);
+        String detour = policy == null ? null : policy.edges().detours().get(cause);
+        flow = flow.withDetour(detour);
+        abortReason = detour == null ? normalizeReason(reason) : "";
+        history = history.withFailure(new SagaHistory.Failure(cause, step, normalizeReason(reason)));
+        addHistoryEntry(describe(cause) + ": " + normalizeReason(reason), nowMillis);
+    }
+
+    private static String describe(Cause cause) {
+        return switch (cause) {
+            case REFUSED -> "refused";
+            case TIMED_OUT -> "timed out";
+            case RETRIES_EXHAUSTED -> "retries exhausted";
+            case REQUESTED -> "undo requested";
+            case PARENT -> "undo requested by the parent";
+            case UNKNOWN -> "aborted";
+        };
+    }
+
+    private void endFailedStepIfResolved(long nowMillis) {
+        StepPolicy policy = graph.find(step);
+        if (awaited != AwaitedInput.ANSWER && awaited != AwaitedInput.CALL && !isOutcomeUnknown) {
+            endFailedStep(nowMillis);
+        } else if (awaited != AwaitedInput.ANSWER
+                && policy != null
+                && policy.canUndoUnknownOutcome()
+                && !progress().hasUnstoredResult()) {
+            compensateCurrentStep(nowMillis);
+        }
+    }
+
+    /** Compensates a step that has failed but may have taken effect, at least in part. */
+    private void compensateCurrentStep(long nowMillis) {
+        stepsWithPendingResult.remove(step);
+        if (hasCompensation(step)) {
+            completedSteps.add(step);
+            phase = SagaPhase.UNDOING;
+            enterStep(step, nowMillis);
+        } else {
+            endFailedStep(nowMillis);
+        }
+    }
+
+    /** Leaves a step of which no effect remains. */
+    private void endFailedStep(long nowMillis) {
+        flow = flow.withoutFanOut(step);
+        String detour = flow.detour();
+        if (detour == null) {
+            compensatePreviousStep(nowMillis);
+            return;
+        }
+        stepsWithPendingResult.remove(step);
+        flow = flow.withDetour(null).withNextPass(step);
+        history = history.withFailure(null);
+        phase = SagaPhase.RUNNING;
+        goTo(detour, nowMillis);
+    }
+
+    /**
+     * Returns whether the signal for the given step can be accepted now. A signal may arrive before the workflow reaches
+     * its step.
      */
     public boolean acceptsSignal(String stepName) {
-        return phase == SagaPhase.RUNNING
-                && abortReason.isEmpty()
-                && !stepsWithPendingResult.contains(stepName)
-                && !completedSteps.contains(stepName)
-                && (stepName.equals(step)
-                        ? awaited != AwaitedInput.ANSWER && awaited != AwaitedInput.CALL && !isOutcomeUnknown
-                        : indexOfStep(stepName) > indexOfStep(step));
+        if (!canContinue() || stepsWithPendingResult.contains(stepName) || isCompletedForGood(stepName)) {
+            return false;
+        }
+        String detour = flow.detour();
+        if (phase == SagaPhase.UNDOING && detour != null) {
+            return detour.equals(stepName) || (!detour.equals(StepGraph.END) && graph.canReach(detour, stepName));
+        }
+        return stepName.equals(step)
+                ? awaited != AwaitedInput.ANSWER && awaited != AwaitedInput.CALL && !isOutcomeUnknown
+                : graph.canReach(step, stepName);
+    }
+
+    /** Returns whether a step has completed and will not run again. */
+    public boolean isCompletedForGood(String stepName) {
+        return completedSteps.contains(stepName) && !graph.isRepeatable(stepName);
     }
 
     /**
@@ -329,7 +515,7 @@ public final class Saga {
      * later one.
      */
     public void onSignal(String stepName, long nowMillis) {
-        if (stepName.equals(step)) {
+        if (stepName.equals(step) && phase == SagaPhase.RUNNING) {
             onStepSucceeded(turn, nowMillis);
         } else {
             stepsWithPendingResult.add(stepName);
@@ -353,7 +539,7 @@ public final class Saga {
      * the step's first backoff.
      */
     public long backoffMillis() {
-        StepPolicy policy = findPolicy(step);
+        StepPolicy policy = graph.find(step);
         long firstBackoffMillis = policy == null ? 1000 : policy.firstBackoffMillis();
         long doubledMillis =
                 Math.min(firstBackoffMillis, MAX_BACKOFF_MILLIS) << Math.min(Math.max(0, failures - 1), MAX_DOUBLINGS);
@@ -364,21 +550,52 @@ public final class Saga {
         return stepTurn != turn || phase == SagaPhase.DONE || phase == SagaPhase.UNDONE;
     }
 
-    private void advanceToNextStep(long nowMillis) {
-        StepPolicy next = findNextStep();
-        if (next == null) {
+    private void goTo(String target, long nowMillis) {
+        String next = skipCompletedSteps(target);
+        if (next.equals(StepGraph.END)) {
             finish(SagaPhase.DONE, nowMillis);
-        } else {
-            enterStep(next.name(), nowMillis);
+            return;
         }
+        if (completedSteps.remove(next)) {
+            flow = flow.withNextPass(next).withoutFanOut(next);
+        }
+        enterStep(next, nowMillis);
+    }
+
+    /** Returns the successor of the current step or, if this release lacks it, of the latest completed step it has. */
+    private String findSuccessor() {
+        String anchor = step;
+        for (int last = completedSteps.size() - 1; last >= 0 && graph.find(anchor) == null; last--) {
+            anchor = completedSteps.get(last);
+        }
+        return graph.successorOf(anchor);
+    }
+
+    /** Passes over steps that have completed before a release moved them. A cycle of these would be a loop, so this ends. */
+    private String skipCompletedSteps(String target) {
+        String next = target;
+        while (isCompletedForGood(next)) {
+            next = graph.successorOf(next);
+        }
+        return next;
+    }
+
+    private boolean hasCompensation(String stepName) {
+        StepPolicy policy = graph.find(stepName);
+        FanOutState fanOut = flow.fanOuts().get(stepName);
+        if (fanOut == null) {
+            return policy != null && policy.hasCompensation();
+        }
+        boolean mayBeDeclared = policy == null || policy.hasCompensation();
+        return fanOut.completed().stream()
+                .anyMatch(branch -> mayBeDeclared || !branch.childType().isEmpty());
     }
 
     private void compensatePreviousStep(long nowMillis) {
         phase = SagaPhase.UNDOING;
         while (!completedSteps.isEmpty()) {
             String last = completedSteps.get(completedSteps.size() - 1);
-            StepPolicy policy = findPolicy(last);
-            if (policy == null || policy.hasCompensation()) {
+            if (graph.find(last) == null || hasCompensation(last)) {
                 enterStep(last, nowMillis);
                 return;
             }
@@ -391,6 +608,14 @@ public final class Saga {
         resetForStep("", nowMillis);
         phase = finalPhase;
         awaited = AwaitedInput.NONE;
+        addHistoryEntry(finalPhase == SagaPhase.DONE ? "done" : "undone", nowMillis);
+        dropBranchesIfFinal();
+    }
+
+    private void dropBranchesIfFinal() {
+        if (phase == SagaPhase.UNDONE || (phase == SagaPhase.DONE && !flow.isHeldByParent())) {
+            flow = flow.withoutFanOuts();
+        }
     }
 
     private void enterStep(String stepName, long nowMillis) {
@@ -410,7 +635,7 @@ public final class Saga {
     }
 
     private void requestStepFunctionRun() {
-        shouldRunStepFunction = findPolicy(step) != null;
+        shouldRunStepFunction = graph.find(step) != null;
         if (!shouldRunStepFunction) {
             awaited = AwaitedInput.RETRY;
             markStepMissing();
@@ -430,35 +655,6 @@ public final class Saga {
     /** Returns the failure reason for a workflow that is at a step that this release lacks. */
     public static String missingStepReason(String step) {
         return "this release has no step [" + step + "]";
-    }
-
-    /**
-     * Returns the first uncompleted step after the most recently completed step that this release still has, or null if
-     * there is none.
-     */
-    private @Nullable StepPolicy findNextStep() {
-        int index = -1;
-        for (int last = completedSteps.size() - 1; last >= 0 && index < 0; last--) {
-            index = indexOfStep(completedSteps.get(last));
-        }
-        return policies.subList(index + 1, policies.size()).stream()
-                .filter(policy -> !completedSteps.contains(policy.name()))
-                .findFirst()
-                .orElse(null);
-    }
-
-    private @Nullable StepPolicy findPolicy(String stepName) {
-        int index = indexOfStep(stepName);
-        return index < 0 ? null : policies.get(index);
-    }
-
-    private int indexOfStep(String stepName) {
-        for (int index = 0; index < policies.size(); index++) {
-            if (policies.get(index).name().equals(stepName)) {
-                return index;
-            }
-        }
-        return -1;
     }
 
     private static String normalizeReason(String reason) {

@@ -45,6 +45,12 @@ public record SagaProgress(
         early = List.copyOf(early);
     }
 
+    /** Returns the progress of a saga that has completed its only step. */
+    public static SagaProgress completed(String step) {
+        return new SagaProgress(
+                SagaPhase.DONE, "", AwaitedInput.NONE, 0, 0, 0, "", false, false, "", List.of(step), List.of());
+    }
+
     /** Returns whether the current step is known to have succeeded, but its result could not be stored in the plan. */
     public boolean hasUnstoredResult() {
         return phase == SagaPhase.RUNNING && isUnclear && early.contains(step);

@@ -13,11 +13,19 @@ import org.jspecify.annotations.Nullable;
  * @param startedMillis the start time in epoch milliseconds, which distinguishes this run from earlier, erased runs
  *     with the same id
  * @param progress the current step and its status
+ * @param flow null as long as an earlier version of Muster could continue the workflow
+ * @param history null if an earlier version of Muster stored the state
  */
 @Wire("Workflow.Run")
-public record WorkflowState<P>(@Nullable P plan, @Nullable P changed, long startedMillis, SagaProgress progress) {
+public record WorkflowState<P>(
+        @Nullable P plan,
+        @Nullable P changed,
+        long startedMillis,
+        SagaProgress progress,
+        @Nullable FlowState flow,
+        @Nullable SagaHistory history) {
     public static <P> WorkflowState<P> notStarted() {
-        return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED);
+        return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED, null, null);
     }
 
     /** Returns the plan including the results of steps, or null before the start. */
@@ -25,27 +33,53 @@ public record WorkflowState<P>(@Nullable P plan, @Nullable P changed, long start
         return changed == null ? plan : changed;
     }
 
-    public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis) {
-        return new WorkflowState<>(initialPlan, null, startMillis, progress);
+    public FlowState flowOrEmpty() {
+        return flow == null ? FlowState.EMPTY : flow;
     }
 
-    /** Returns a copy with the given plan and progress. A plan that equals the initial one is not stored twice. */
-    public WorkflowState<P> withPlanAndProgress(P currentPlan, SagaProgress newProgress) {
-        return new WorkflowState<>(plan, currentPlan.equals(plan) ? null : currentPlan, startedMillis, newProgress);
+    public SagaHistory historyOrEmpty() {
+        return history == null ? SagaHistory.EMPTY : history;
+    }
+
+    /** Returns the branches that the current step is waiting for, or null if it is not waiting for branches. */
+    public @Nullable FanOutState activeFanOut() {
+        return progress.awaited() == AwaitedInput.ANSWER
+                ? flowOrEmpty().fanOuts().get(progress.step())
+                : null;
+    }
+
+    public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis) {
+        return new WorkflowState<>(initialPlan, null, startMillis, progress, flow, null);
+    }
+
+    /** Returns a copy with the given plan. A plan that equals the initial one is not stored twice. */
+    public WorkflowState<P> withPlan(P currentPlan) {
+        return new WorkflowState<>(
+                plan, currentPlan.equals(plan) ? null : currentPlan, startedMillis, progress, flow, history);
     }
 
     /**
-     * Returns the idempotency key of the current step's call. It is the same for every attempt, and differs between
-     * workflows, between runs with the same id, between steps, and between a step and its compensation.
+     * Returns a copy with the state of a saga. A workflow that has not started is stored only for its signals, which an
+     * earlier version of Muster would discard, so it always has a flow.
      */
-    public String idempotencyKey(String typeName, String workflowId) {
-        String text = String.join(
-                "|",
-                typeName,
-                workflowId,
-                Long.toString(startedMillis),
-                progress.phase().name(),
-                progress.step());
-        return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8)).toString();
+    public WorkflowState<P> withSaga(Saga saga) {
+        boolean needsFlow = plan == null || !saga.flow().equals(FlowState.EMPTY);
+        return new WorkflowState<>(
+                plan, changed, startedMillis, saga.progress(), needsFlow ? saga.flow() : null, saga.history());
+    }
+
+    /**
+     * Returns the idempotency key of a call. It is the same for every attempt, and differs between workflows, runs with
+     * the same id, steps, passes and branches, and between a step and its compensation.
+     *
+     * @param branchKey empty for a step without branches
+     */
+    public String idempotencyKey(
+            String typeName, String workflowId, SagaPhase phase, String step, int pass, String branchKey) {
+        String text = String.join("|", typeName, workflowId, Long.toString(startedMillis), phase.name(), step);
+        // Earlier versions of Muster had neither passes nor branches, and their calls must keep their keys.
+        String suffix = pass == 1 && branchKey.isEmpty() ? "" : "\0" + pass + "\0" + branchKey;
+        return UUID.nameUUIDFromBytes((text + suffix).getBytes(StandardCharsets.UTF_8))
+                .toString();
     }
 }

@@ -24,6 +24,9 @@ public final class SchemaComparison {
                     + "next version, convert the old one with %s(...), and convert the new one back with "
                     + "%s(...), so that it can be stored before all members run this release";
 
+    /** The built-in requests that contain a workflow's plan only as its state or its start request does. */
+    private static final Set<String> PLAN_COPIES = Set.of("Workflow.AwaitResult", "Workflow.StartChild");
+
     private final EntitySchema writer;
     private final EntitySchema reader;
     private final Predicate<String> isExplicitName;
@@ -157,7 +160,7 @@ public final class SchemaComparison {
         for (String name : writer.readableRequestNames()) {
             EntitySchema.RequestSchema written = writer.findReadableRequest(name);
             EntitySchema.RequestSchema read = reader.findReadableRequest(name);
-            if (written != null && read != null) {
+            if (written != null && read != null && !PLAN_COPIES.contains(name)) {
                 comparator.compare(name, written, read);
             }
         }

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,7 @@ public final class ServiceCallAttempt {
     private final WorkflowHost<?, ?> host;
     private final String idempotencyKey;
     private final SagaProgress progress;
+    private final Target target;
     private final Supplier<StepResults> results;
     private final Runnable onLateResult;
     private final EntityEnvironment environment;
@@ -39,21 +41,29 @@ public final class ServiceCallAttempt {
     private final AtomicReference<@Nullable PipeSink> pipe;
 
     private volatile Runnable interrupt = () -> {};
+    private volatile boolean hadNoEffect;
+
+    /**
+     * The step or branch that makes the call.
+     *
+     * @param tag identifies it in the request that reports the end of the attempt
+     */
+    record Target(String idempotencyKey, String tag, SagaProgress progress, Predicate<Throwable> provesNoEffect) {}
 
     ServiceCallAttempt(
             WorkflowHost<?, ?> host,
             EntityEnvironment environment,
             EntityName workflow,
-            String idempotencyKey,
-            SagaProgress progress,
+            Target target,
             PipeSink pipe,
             Supplier<StepResults> results,
             Runnable onLateResult) {
         this.host = host;
         this.environment = environment;
         this.workflow = workflow;
-        this.idempotencyKey = idempotencyKey;
-        this.progress = progress;
+        this.idempotencyKey = target.idempotencyKey();
+        this.progress = target.progress();
+        this.target = target;
         this.pipe = new AtomicReference<>(pipe);
         this.results = results;
         this.onLateResult = onLateResult;
@@ -102,6 +112,10 @@ public final class ServiceCallAttempt {
         }
     }
 
+    boolean hadNoEffect() {
+        return hadNoEffect;
+    }
+
     private void onCallCompleted(@Nullable Object value, @Nullable Throwable failure) {
         Throwable cause = failure == null ? null : PipeCalls.unwrapCause(failure);
         boolean isRejected = cause instanceof RequestRejected;
@@ -109,13 +123,14 @@ public final class ServiceCallAttempt {
                 ? ""
                 : isRejected ? String.valueOf(cause.getMessage()) : StepInvoker.describeFailure(cause);
         Result result = cause == null ? Result.success(value) : isRejected ? Result.rejection(reason) : null;
+        hadNoEffect = cause != null && target.provesNoEffect().test(cause);
         Consumer<Supplier<Object>> openPipe = pipe.getAndSet(null);
         if (openPipe != null) {
             if (result != null) {
                 results.get().addIfAbsent(idempotencyKey, result);
             }
             openPipe.accept(
-                    () -> host.createCallCompletedRequest(progress.turn(), progress.failures(), reason, isRejected));
+                    () -> host.createCallCompletedRequest(target.tag(), progress.failures(), reason, isRejected));
         } else if (result != null && results.get().addLateResult(idempotencyKey, result)) {
             onLateResult.run();
         }

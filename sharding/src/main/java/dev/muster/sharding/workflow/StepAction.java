@@ -5,13 +5,18 @@ import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.saga.AwaitedInput;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 
 /** The action that a step function or compensation function returned. Users see it as a {@link WorkflowAction}. */
 public sealed interface StepAction {
     /** Returns the kind of input that the workflow waits for once it has started this action. */
     default AwaitedInput awaitedInput() {
-        if (this instanceof Ask) {
+        if (this instanceof Ask
+                || this instanceof StartChild
+                || this instanceof UndoChild
+                || this instanceof StartBranches) {
             return AwaitedInput.ANSWER;
         }
         return this instanceof Call
@@ -30,6 +35,17 @@ public sealed interface StepAction {
     record Nothing() implements StepAction {}
 
     record Refuse(String reason) implements StepAction {}
+
+    /** Starts a child workflow with the request that {@code encodeStart} returns for the child's depth. */
+    record StartChild(String typeName, IntFunction<EncodedValue> encodeStart) implements StepAction {}
+
+    record UndoChild() implements StepAction {}
+
+    record StartBranches(List<String> keys) implements StepAction {}
+
+    record ConditionFalse() implements StepAction {}
+
+    record Choice(String target) implements StepAction {}
 
     /** The step function threw or returned null. */
     record StepFunctionFailed(String reason) implements StepAction {}

@@ -1,35 +1,86 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.CallHadNoEffect;
+import dev.muster.sharding.UndoContext;
+import dev.muster.sharding.UndoContext.Cause;
+import dev.muster.sharding.WorkflowGraph.Kind;
 import dev.muster.sharding.WorkflowStep;
+import dev.muster.sharding.saga.StepEdges;
 import dev.muster.sharding.saga.StepPolicy;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The functions and options of one workflow step. The workflow's constructor sets them through {@link WorkflowStep},
- * which validates them.
+ * The functions and options of one workflow step or branch. The workflow's constructor sets them through
+ * {@link WorkflowStep}.
  */
 public final class StepDefinition<P, R> {
+    private static final int DEFAULT_ATTEMPTS = 10;
+    private static final Duration DEFAULT_BACKOFF = Duration.ofSeconds(1);
+
+    /** Limits the search for a cause, because a chain of exceptions may be circular. */
+    private static final int MAX_CAUSES = 20;
+
     private final String name;
-    /** The request type that a {@code waitFor} step waits for; null for other steps. */
-    private final @Nullable Class<?> signalType;
-
+    private final Kind kind;
     private final Function<P, StepAction> stepFunction;
-    private @Nullable Function<P, StepAction> compensation;
+    private @Nullable BiFunction<P, UndoContext, StepAction> compensation;
     private @Nullable BiFunction<? super P, ? super R, ? extends P> keepFunction;
-    private int maxAttempts = 10;
-    private Duration firstBackoff = Duration.ofSeconds(1);
+    private @Nullable Predicate<? super P> condition;
+    private int maxAttempts = DEFAULT_ATTEMPTS;
+    private Duration firstBackoff = DEFAULT_BACKOFF;
+    private List<Class<? extends Throwable>> noEffectTypes = List.of();
+    private boolean canUndoUnknownOutcome;
     private @Nullable Duration timeout;
+    private @Nullable String next;
+    private List<String> choices = List.of();
+    private Map<Cause, String> detours = Map.of();
+    private List<SignalCase<P>> signals = List.of();
+    private @Nullable Branches<P> branches;
 
-    public StepDefinition(String name, @Nullable Class<?> signalType, Function<P, StepAction> stepFunction) {
+    /**
+     * One signal that a step waits for.
+     *
+     * @param keep null for the signal of a {@code waitFor} step, which only the step's own function receives
+     * @param target null for the step's usual successor
+     */
+    public record SignalCase<P>(
+            Class<?> type,
+            @Nullable BiFunction<P, Object, P> keep,
+            @Nullable String target) {}
+
+    public StepDefinition(String name, Kind kind, Function<P, StepAction> stepFunction) {
         this.name = name;
-        this.signalType = signalType;
+        this.kind = kind;
         this.stepFunction = stepFunction;
     }
 
-    public void setCompensation(@Nullable Function<P, StepAction> compensation) {
+    /** Returns a definition whose functions all fail, for stored work that this release cannot continue. */
+    static <P> StepDefinition<P, Object> failing(String name, String reason) {
+        Supplier<IllegalStateException> failure = () -> new IllegalStateException(reason);
+        StepDefinition<P, Object> definition = new StepDefinition<>(name, Kind.ACTION, plan -> {
+            throw failure.get();
+        });
+        definition.setCompensation((plan, context) -> {
+            throw failure.get();
+        });
+        definition.setKeepFunction((plan, result) -> {
+            throw failure.get();
+        });
+        return definition;
+    }
+
+    public void setCompensation(@Nullable BiFunction<P, UndoContext, StepAction> compensation) {
         this.compensation = compensation;
     }
 
@@ -37,30 +88,76 @@ public final class StepDefinition<P, R> {
         this.keepFunction = keepFunction;
     }
 
+    public void setCondition(Predicate<? super P> condition) {
+        this.condition = condition;
+    }
+
     public void setRetry(int maxAttempts, Duration firstBackoff) {
         this.maxAttempts = maxAttempts;
         this.firstBackoff = firstBackoff;
+    }
+
+    public void addNoEffectType(Class<? extends Throwable> type) {
+        noEffectTypes = new ArrayList<>(noEffectTypes);
+        noEffectTypes.add(type);
+    }
+
+    public void allowUndoOfUnknownOutcome() {
+        canUndoUnknownOutcome = true;
     }
 
     public void setTimeout(Duration timeout) {
         this.timeout = timeout;
     }
 
-    String name() {
+    public void setNext(String target) {
+        next = target;
+    }
+
+    public void setChoices(List<String> targets) {
+        choices = List.copyOf(targets);
+    }
+
+    public void addDetour(Cause cause, String target) {
+        detours = new TreeMap<>(detours);
+        detours.put(cause, target);
+    }
+
+    public void setSignals(List<SignalCase<P>> cases) {
+        signals = List.copyOf(cases);
+        choices =
+                cases.stream().map(SignalCase::target).filter(Objects::nonNull).toList();
+    }
+
+    public void setBranches(Branches<P> branches) {
+        this.branches = branches;
+    }
+
+    void copyCallOptionsFrom(StepDefinition<P, ?> step) {
+        setRetry(step.maxAttempts, step.firstBackoff);
+        noEffectTypes = step.noEffectTypes;
+        canUndoUnknownOutcome = step.canUndoUnknownOutcome;
+    }
+
+    public String name() {
         return name;
     }
 
+    Kind kind() {
+        return kind;
+    }
+
+    List<SignalCase<P>> signals() {
+        return signals;
+    }
+
+    boolean waitsForSignal() {
+        return !signals.isEmpty();
+    }
+
     @Nullable
-    Class<?> signalType() {
-        return signalType;
-    }
-
-    boolean hasKeepFunction() {
-        return keepFunction != null;
-    }
-
-    StepPolicy toPolicy() {
-        return new StepPolicy(name, compensation != null, maxAttempts, firstBackoff.toMillis());
+    Branches<P> branches() {
+        return branches;
     }
 
     @Nullable
@@ -68,25 +165,96 @@ public final class StepDefinition<P, R> {
         return timeout;
     }
 
-    StepAction runStepFunction(P plan) {
-        return stepFunction.apply(plan);
+    boolean isConditional() {
+        return condition != null;
     }
 
-    StepAction runCompensationFunction(P plan) {
-        return compensation == null ? new StepAction.Nothing() : compensation.apply(plan);
+    boolean hasKeepFunction() {
+        return keepFunction != null || signals.stream().anyMatch(signal -> signal.keep() != null);
+    }
+
+    boolean hasCompensation() {
+        return compensation != null || (branches != null && branches.hasCompensation());
+    }
+
+    /** Returns whether an option is set that applies only to the step's own action, and not to its branches. */
+    boolean hasActionOptions() {
+        return compensation != null
+                || keepFunction != null
+                || canUndoUnknownOutcome
+                || !noEffectTypes.isEmpty()
+                || maxAttempts != DEFAULT_ATTEMPTS
+                || !firstBackoff.equals(DEFAULT_BACKOFF);
+    }
+
+    StepPolicy toPolicy() {
+        // If a choice or a signal always selects the target, the step that is declared next is not a successor.
+        boolean isAlwaysSelected = !choices.isEmpty() && condition == null && choices.size() >= signals.size();
+        String successor = next == null && isAlwaysSelected ? choices.get(0) : next;
+        return new StepPolicy(
+                name,
+                hasCompensation(),
+                maxAttempts,
+                firstBackoff.toMillis(),
+                canUndoUnknownOutcome,
+                new StepEdges(successor, choices, detours));
+    }
+
+    /** Runs the step function, unless {@code checksCondition} is set and the step's condition is false. */
+    StepAction runStepFunction(P plan, boolean checksCondition) {
+        if (checksCondition && condition != null && !condition.test(plan)) {
+            return new StepAction.ConditionFalse();
+        }
+        return branches == null ? stepFunction.apply(plan) : branches.start(plan);
+    }
+
+    StepAction runCompensationFunction(P plan, UndoContext context) {
+        if (branches != null) {
+            throw new IllegalStateException(
+                    "the step [" + name + "] had no branches when it ran, so this release cannot compensate it");
+        }
+        return compensation == null ? new StepAction.Nothing() : compensation.apply(plan, context);
     }
 
     // The result has the type R that the step's action declares, and is null only for Void.
     @SuppressWarnings({"unchecked", "NullAway"})
     P runKeepFunction(P plan, @Nullable Object result) {
-        if (keepFunction == null) {
-            return plan;
-        }
-        P newPlan = keepFunction.apply(plan, (R) result);
-        if (newPlan == null) {
+        SignalCase<P> signal = findSignalCase(result);
+        P withSignal = signal == null || signal.keep() == null
+                ? plan
+                : requirePlan(signal.keep().apply(plan, result));
+        return keepFunction == null ? withSignal : requirePlan(keepFunction.apply(withSignal, (R) result));
+    }
+
+    private P requirePlan(@Nullable P plan) {
+        if (plan == null) {
             throw new IllegalStateException(
                     "the function of keep(...) for [" + name + "] must return the new plan, returned null");
         }
-        return newPlan;
+        return plan;
+    }
+
+    @Nullable
+    SignalCase<P> findSignalCase(@Nullable Object signal) {
+        for (SignalCase<P> candidate : signals) {
+            if (candidate.type().isInstance(signal)) {
+                return candidate;
+            }
+        }
+        return null;
+    }
+
+    /** Returns whether the failure of a call proves that the attempt had no effect. Thread safe. */
+    boolean provesNoEffect(Throwable failure) {
+        if (failure instanceof CallHadNoEffect) {
+            return true;
+        }
+        try {
+            return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                    .limit(MAX_CAUSES)
+                    .anyMatch(cause -> noEffectTypes.stream().anyMatch(type -> type.isInstance(cause)));
+        } catch (Throwable thrown) { // getCause is user code.
+            return false;
+        }
     }
 }

@@ -7,9 +7,9 @@ import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.WorkflowState;
 import dev.muster.sharding.workflow.StepAction.StepFunctionFailed;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -24,7 +24,7 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
 
     /**
-     * The size limit of a workflow's state. It leaves 64 KiB for step names and failure reasons, so that a failure can
+     * The size limit of a workflow's state. It leaves 64 KiB for step names, history and failure reasons, so that a failure can
      * always be stored.
      */
     private static final int MAX_STATE_BYTES = WireCodec.MAX_VALUE_BYTES - (64 << 10);
@@ -38,13 +38,10 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
      */
     record KeepResult<P>(P plan, @Nullable String failure, boolean isUnstorable) {}
 
-    /**
-     * Runs the step function or, in the phase {@code UNDOING}, the compensation function. A failure is logged and
-     * returned as an action.
-     */
-    <P> StepAction runStepOrCompensation(StepDefinition<P, ?> step, SagaPhase phase, P plan) {
+    /** Runs a step function or a compensation function. A failure is logged and returned as an action. */
+    StepAction run(StepDefinition<?, ?> step, Supplier<StepAction> function) {
         try {
-            return phase == SagaPhase.UNDOING ? step.runCompensationFunction(plan) : step.runStepFunction(plan);
+            return function.get();
         } catch (Throwable thrown) {
             logFailure("Function", step, thrown);
             return new StepFunctionFailed(describeFailure(thrown));
@@ -68,7 +65,7 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
             return new KeepResult<>(plan, describeFailure(thrown), false);
         }
         try {
-            requireStorable(state.withPlanAndProgress(newPlan, state.progress()));
+            requireStorable(state.withPlan(newPlan));
             return new KeepResult<>(newPlan, null, false);
         } catch (Throwable thrown) { // The plan's constructor, accessors and equals method are user code too.
             return new KeepResult<>(

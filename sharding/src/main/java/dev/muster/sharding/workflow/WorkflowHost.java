@@ -15,9 +15,9 @@ import java.time.Instant;
  * error messages.
  */
 public interface WorkflowHost<W extends Workflow<W, P>, P> {
-    Class<?> workflowClass();
-
     EntityRef<W> self();
+
+    void sendRetryToSelf();
 
     /** Returns the workflow's {@code now()}, which a subclass may override. */
     Instant now();
@@ -44,5 +44,19 @@ public interface WorkflowHost<W extends Workflow<W, P>, P> {
      * handles it.
      */
     Request<W, Void> createCallCompletedRequest(
-            int stepTurn, int failuresAtCallStart, String failure, boolean isRejected);
+            String tag, int failuresAtCallStart, String failure, boolean isRejected);
+
+    Request<W, ?> createStartRequest(P plan);
+
+    /** Creates the request with which a parent fetches the final plan of a child. */
+    Request<W, ?> createResultRequest();
+
+    /** Creates the request with which a child reports its end to its parent. */
+    Request<W, Void> createChildEndedRequest(String childId, boolean isUndone, String reason);
+
+    /** Creates the request with which a parent makes a running or completed child compensate. */
+    Request<W, Void> createUndoChildRequest(String reason);
+
+    /** Creates the request with which a parent allows a child to be erased. */
+    Request<W, Void> createReleaseChildRequest();
 }

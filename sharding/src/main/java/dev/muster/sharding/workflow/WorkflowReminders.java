@@ -4,18 +4,22 @@ import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.saga.FanOutState;
+import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.WorkflowState;
 import dev.muster.sharding.workflow.StepAction.AwaitSignal;
 import dev.muster.sharding.workflow.StepAction.Call;
 import dev.muster.sharding.workflow.StepAction.Pause;
 import java.time.Duration;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds a workflow's reminders to the write that changes its progress from {@code previous} to {@code next}. There are
- * three: the next wake-up, the deadline of the current step, and the erasure of the finished workflow.
+ * Adds a workflow's reminders to the write of a {@link Transition}. There are three: the next wake-up, which the branches
+ * of a step share, the deadline of the current step, and the erasure of the finished workflow.
  */
-public record WorkflowReminders(WorkflowHost<?, ?> host, Persisted<?> write, SagaProgress previous, SagaProgress next) {
+public final class WorkflowReminders<P> {
     /** An attempt that takes longer than this counts as failed. If its result arrives later, it is still used. */
     private static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
 
@@ -33,51 +37,111 @@ public record WorkflowReminders(WorkflowHost<?, ?> host, Persisted<?> write, Sag
 
     private static final String WAKEUP_REMINDER = "workflow: next";
     public static final String DEADLINE_REMINDER = "workflow: deadline";
-    private static final String ERASURE_REMINDER = "workflow: end";
+    static final String ERASURE_REMINDER = "workflow: end";
 
-    /**
-     * Sets the wake-up reminder that the new progress needs, or cancels it if the workflow no longer waits for a timer.
-     */
-    void scheduleWakeup(StepAction action, long nowMillis, long backoffMillis) {
-        Request<?, ?> wakeup = host.createWakeupRequest(next.turn());
-        if (next.awaited() == AwaitedInput.TIME && action instanceof Pause pause) {
-            write.remind(WAKEUP_REMINDER, pause.duration(), wakeup);
-        } else if (next.awaited() == AwaitedInput.CALL && action instanceof Call) {
-            write.remind(WAKEUP_REMINDER, CALL_TIMEOUT, wakeup);
-        } else if (next.awaited() == AwaitedInput.VALUE && action instanceof AwaitSignal) {
-            long waitedMillis = nowMillis - next.sinceMillis();
-            write.remind(
-                    WAKEUP_REMINDER, Duration.ofMillis(Math.max(MIN_SIGNAL_RECHECK_MILLIS, waitedMillis / 4)), wakeup);
-        } else if (next.failures() > 0 && (next.failures() != previous.failures() || next.turn() != previous.turn())) {
-            write.remind(WAKEUP_REMINDER, Duration.ofMillis(backoffMillis), wakeup);
-        } else if (next.isStuck() && next.awaited() == AwaitedInput.ANSWER && !next.hasUnstoredResult()) {
-            write.remind(WAKEUP_REMINDER, Duration.ofMillis(Math.max(MIN_STUCK_RENEWAL_MILLIS, backoffMillis)), wakeup);
-        } else if (hasWakeupReminder(previous) && !hasWakeupReminder(next)) {
+    private final Transition<P> transition;
+    private final WorkflowContext<P> context;
+    private final Persisted<?> write;
+    private final WorkflowState<P> before;
+    private final WorkflowState<P> after;
+
+    WorkflowReminders(Transition<P> transition, Persisted<?> write, WorkflowState<P> after) {
+        this.transition = transition;
+        this.context = transition.context();
+        this.write = write;
+        this.before = transition.before();
+        this.after = after;
+    }
+
+    void update() {
+        updateWakeup();
+        if (after.progress().turn() != before.progress().turn()) {
+            updateDeadline();
+        }
+        updateErasure();
+    }
+
+    private void updateWakeup() {
+        Request<?, ?> wakeup =
+                context.host().createWakeupRequest(after.progress().turn());
+        FanOutState fanOut = after.activeFanOut();
+        if (fanOut != null) {
+            long dueMillis = fanOut.active().stream()
+                    .mapToLong(FanOutState.ActiveBranch::dueMillis)
+                    .min()
+                    .orElse(Long.MAX_VALUE);
+            if (dueMillis == Long.MAX_VALUE) {
+                write.cancelReminder(WAKEUP_REMINDER);
+            } else {
+                write.remindAt(WAKEUP_REMINDER, Instant.ofEpochMilli(dueMillis), wakeup);
+            }
+            return;
+        }
+        Duration delay = newWakeupDelay(transition.main(), context.nowMillis());
+        if (delay != null) {
+            write.remind(WAKEUP_REMINDER, delay, wakeup);
+        } else if ((hasWakeup(before.progress()) || before.activeFanOut() != null) && !hasWakeup(after.progress())) {
             write.cancelReminder(WAKEUP_REMINDER);
         }
     }
 
-    /**
-     * After a change of step, replaces the previous step's deadline with that of the next step. If the workflow has
-     * finished, this also schedules its erasure. Each duration is null if it is not configured.
-     */
-    void updateDeadlines(
-            @Nullable Duration previousStepTimeout, @Nullable Duration nextStepTimeout, @Nullable Duration retention) {
-        if (next.turn() == previous.turn()) {
-            return;
+    /** Returns the delay of the wake-up that a run needs now, or null if it needs none or keeps the one it has. */
+    static @Nullable Duration newWakeupDelay(StepRun<?> run, long nowMillis) {
+        SagaProgress previous = run.previous();
+        SagaProgress next = run.progress();
+        StepAction action = run.action();
+        if (next.awaited() == AwaitedInput.TIME && action instanceof Pause pause) {
+            return pause.duration();
+        } else if (next.awaited() == AwaitedInput.CALL && action instanceof Call) {
+            return CALL_TIMEOUT;
+        } else if (next.awaited() == AwaitedInput.VALUE && action instanceof AwaitSignal) {
+            return Duration.ofMillis(Math.max(MIN_SIGNAL_RECHECK_MILLIS, (nowMillis - next.sinceMillis()) / 4));
+        } else if (next.failures() > 0 && (next.failures() != previous.failures() || next.turn() != previous.turn())) {
+            return Duration.ofMillis(run.saga().backoffMillis());
+        } else if (next.isStuck() && next.awaited() == AwaitedInput.ANSWER && !next.hasUnstoredResult()) {
+            return Duration.ofMillis(
+                    Math.max(MIN_STUCK_RENEWAL_MILLIS, run.saga().backoffMillis()));
         }
-        if (nextStepTimeout != null) {
-            write.remind(DEADLINE_REMINDER, nextStepTimeout, host.createDeadlineRequest(next.turn()));
-        } else if (previousStepTimeout != null) {
+        return null;
+    }
+
+    static boolean hasWakeup(SagaProgress progress) {
+        return progress.isStuck()
+                || (progress.awaited() != AwaitedInput.ANSWER && progress.awaited() != AwaitedInput.NONE);
+    }
+
+    private void updateDeadline() {
+        Duration timeout = timeoutOf(after.progress());
+        if (timeout != null) {
+            write.remind(
+                    DEADLINE_REMINDER,
+                    timeout,
+                    context.host().createDeadlineRequest(after.progress().turn()));
+        } else if (timeoutOf(before.progress()) != null) {
             write.cancelReminder(DEADLINE_REMINDER);
-        }
-        if (next.isFinished() && retention != null) {
-            write.remind(ERASURE_REMINDER, retention, Workflow.forget());
         }
     }
 
-    private static boolean hasWakeupReminder(SagaProgress progress) {
-        return progress.isStuck()
-                || (progress.awaited() != AwaitedInput.ANSWER && progress.awaited() != AwaitedInput.NONE);
+    private @Nullable Duration timeoutOf(SagaProgress progress) {
+        StepDefinition<P, ?> step =
+                progress.phase() == SagaPhase.RUNNING ? context.definition().find(progress.step()) : null;
+        return step == null ? null : step.timeout();
+    }
+
+    /** A child is erased even if its type declares no retention, because the application does not know its id. */
+    private void updateErasure() {
+        Duration retention = context.definition().retention();
+        if (retention == null && after.flowOrEmpty().parent() != null) {
+            retention = Duration.ZERO;
+        }
+        if (retention != null && isErasable(after) && !isErasable(before)) {
+            write.remind(ERASURE_REMINDER, retention, Workflow.forget());
+        } else if (before.progress().phase() == SagaPhase.NEW && before.flow() != null && after.plan() != null) {
+            write.cancelReminder(ERASURE_REMINDER); // It was set for the signals that arrived before the start.
+        }
+    }
+
+    static boolean isErasable(WorkflowState<?> state) {
+        return state.progress().isFinished() && !state.flowOrEmpty().isHeldByParent();
     }
 }

@@ -3,13 +3,15 @@ package dev.muster.sharding.workflow;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.delivery.Reminders;
 import dev.muster.sharding.request.IdempotencyKey;
-import dev.muster.sharding.saga.SagaPhase;
-import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.Saga;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,76 +24,116 @@ import org.jspecify.annotations.Nullable;
  * like any other stored request. The workflow reads the signal when it reaches the step. The reminder also fires
  * periodically and is then set again. That matters only on a node with an older version of Muster, which does not read
  * these reminders directly and receives the signal this way.
+ *
+ * <p>The reminder is named after the step for {@code waitFor}. For {@code waitForAny} it is named after the signal's
+ * type, because several steps may wait for that type.
  */
 record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {
-    private static final String REMINDER_NAME_PREFIX = "workflow: signal ";
+    private static final String STEP_PREFIX = "workflow: signal ";
+    private static final String TYPE_PREFIX = "workflow: signal-type ";
     private static final long MIN_REDELIVERY_MILLIS = 10_000;
     private static final long MAX_REDELIVERY_MILLIS = 3_600_000;
 
-    boolean hasSignal(String stepName) {
+    /** Returns the name of the reminder in which a signal for a step is stored. */
+    static String nameFor(StepDefinition<?, ?> step, Object signal) {
+        return step.signals().get(0).keep() == null ? nameForStep(step.name()) : nameForType(signal.getClass());
+    }
+
+    static String nameForStep(String stepName) {
+        return STEP_PREFIX.length() + stepName.length() <= IdempotencyKey.MAX_LENGTH
+                ? STEP_PREFIX + stepName
+                : STEP_PREFIX + UUID.nameUUIDFromBytes(stepName.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String nameForType(Class<?> signalType) {
+        return TYPE_PREFIX + WireNames.nameOf(signalType);
+    }
+
+    static boolean isNamedAfterType(String name) {
+        return name.startsWith(TYPE_PREFIX);
+    }
+
+    boolean contains(String name) {
         Reminders stored = reminders.get();
-        return stored != null && stored.size() > 0 && stored.contains(reminderName(stepName));
+        return stored != null && stored.contains(name);
     }
 
     /**
-     * Decodes the stored signal of a step.
+     * Returns the name of the first stored signal that a step could use, or null if there is none.
+     *
+     * @param arrivalOrder the stored signals that are named after their type
+     * @param used the signals to ignore
+     */
+    @Nullable
+    String findStored(StepDefinition<?, ?> step, List<String> arrivalOrder, Set<String> used) {
+        String ownName = nameForStep(step.name());
+        if (contains(ownName) && !used.contains(ownName)) {
+            return ownName;
+        }
+        return arrivalOrder.stream()
+                .filter(name -> contains(name) && !used.contains(name))
+                .filter(name -> step.signals().stream()
+                        .anyMatch(signal -> nameForType(signal.type()).equals(name)))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /**
+     * Decodes a stored signal.
      *
      * @throws RuntimeException if this release cannot read it
      */
-    Object readSignal(String stepName) {
-        return protocol.decodeRequest(findReminder(stepName).request());
+    Object read(String name) {
+        return protocol.decodeRequest(findReminder(name).request());
     }
 
     /**
      * Returns whether an incoming signal is the stored one being delivered by its reminder, rather than a second signal
      * from a sender.
      */
-    boolean isRedelivery(String stepName, Object signal, long nowMillis) {
+    boolean isRedelivery(String name, Object signal, long nowMillis) {
         try {
-            return findReminder(stepName).dueMillis() <= nowMillis
-                    && protocol.encodeRequest(readSignal(stepName)).equals(protocol.encodeRequest(signal));
+            return contains(name)
+                    && findReminder(name).dueMillis() <= nowMillis
+                    && protocol.encodeRequest(read(name)).equals(protocol.encodeRequest(signal));
         } catch (RuntimeException unreadable) {
             return false;
         }
     }
 
-    void storeSignal(Persisted<?> write, String stepName, Request<?, ?> signal, long waitedMillis) {
+    void store(Persisted<?> write, String name, Request<?, ?> signal, long waitedMillis) {
         long delayMillis = Math.max(MIN_REDELIVERY_MILLIS, Math.min(waitedMillis, MAX_REDELIVERY_MILLIS));
-        write.remind(reminderName(stepName), Duration.ofMillis(delayMillis), signal);
+        write.remind(name, Duration.ofMillis(delayMillis), signal);
     }
 
-    /** Deletes the stored signals of steps that have completed or will no longer be reached. */
-    void deleteObsoleteSignals(Persisted<?> write, SagaProgress progress) {
+    /** Deletes the stored signals that have been used, and those of steps that will not run anymore. */
+    void deleteObsolete(Persisted<?> write, Saga saga, Set<String> used) {
         Reminders stored = reminders.get();
         if (stored == null) {
             return;
         }
         for (Reminder reminder : stored.all()) {
             String name = reminder.name();
-            if (name.startsWith(REMINDER_NAME_PREFIX)
-                    && (progress.phase() != SagaPhase.RUNNING
-                            || progress.done().stream()
-                                    .anyMatch(stepName -> reminderName(stepName).equals(name)))) {
+            if ((name.startsWith(STEP_PREFIX) || isNamedAfterType(name))
+                    && (used.contains(name)
+                            || !saga.canContinue()
+                            || saga.progress().done().stream()
+                                    .anyMatch(
+                                            step -> nameForStep(step).equals(name) && saga.isCompletedForGood(step)))) {
                 write.cancelReminder(name);
             }
         }
     }
 
-    private Reminder findReminder(String stepName) {
+    private Reminder findReminder(String name) {
         Reminders stored = reminders.get();
         if (stored != null) {
             for (Reminder reminder : stored.all()) {
-                if (reminder.name().equals(reminderName(stepName))) {
+                if (reminder.name().equals(name)) {
                     return reminder;
                 }
             }
         }
-        throw new AssertionError("no signal is stored for the step [" + stepName + "]");
-    }
-
-    private static String reminderName(String stepName) {
-        return REMINDER_NAME_PREFIX.length() + stepName.length() <= IdempotencyKey.MAX_LENGTH
-                ? REMINDER_NAME_PREFIX + stepName
-                : REMINDER_NAME_PREFIX + UUID.nameUUIDFromBytes(stepName.getBytes(StandardCharsets.UTF_8));
+        throw new AssertionError("no signal is stored as [" + name + "]");
     }
 }

@@ -1,0 +1,121 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.saga.FanOutState.ActiveBranch;
+import dev.muster.sharding.saga.Saga;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.StepEdges;
+import dev.muster.sharding.saga.StepPolicy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** One branch during a {@link Transition}. It is a saga of one step, whose name is the branch's path. */
+final class BranchRun<P> extends StepRun<P> {
+    /** Ends the tag of a message to a child whose reply is only an acknowledgment. The child reports its end itself. */
+    static final String CHILD_COMMAND_SUFFIX = ":child";
+
+    private final Owner<P> owner;
+    private final ActiveBranch stored;
+    private final StepDefinition<P, ?> definition;
+    private String childType;
+    private boolean isChildAborted;
+
+    /** The step to which a branch belongs. Its turn tells the branches of different steps and passes apart. */
+    record Owner<P>(MainRun<P> main, String step, int turn, int pass, List<String> keys) {}
+
+    BranchRun(Owner<P> owner, ActiveBranch stored, StepDefinition<P, ?> definition) {
+        super(new Saga(List.of(policyOf(owner, stored, definition)), stored.progress()));
+        this.owner = owner;
+        this.stored = stored;
+        this.definition = definition;
+        this.childType = stored.childType();
+        this.isChildAborted = stored.isChildAborted();
+    }
+
+    private static StepPolicy policyOf(Owner<?> owner, ActiveBranch stored, StepDefinition<?, ?> definition) {
+        StepPolicy declared = definition.toPolicy();
+        return new StepPolicy(
+                pathOf(owner.step(), owner.keys().get(stored.index())),
+                declared.hasCompensation() || !stored.childType().isEmpty(),
+                declared.maxAttempts(),
+                declared.firstBackoffMillis(),
+                declared.canUndoUnknownOutcome(),
+                StepEdges.NONE);
+    }
+
+    @Override
+    StepDefinition<P, ?> definition() {
+        return definition;
+    }
+
+    @Override
+    String tag() {
+        return owner.turn() + ":" + index() + ":" + progress().turn();
+    }
+
+    @Override
+    String idempotencyKey(SagaPhase phase) {
+        return owner.main().idempotencyKey(phase, owner.step(), owner.pass(), key());
+    }
+
+    @Override
+    String previousIdempotencyKey() {
+        return idempotencyKey(previous().phase());
+    }
+
+    int index() {
+        return stored.index();
+    }
+
+    String key() {
+        return owner.keys().get(index());
+    }
+
+    String path() {
+        return pathOf(owner.step(), key());
+    }
+
+    boolean isDue(long nowMillis) {
+        return stored.dueMillis() <= nowMillis;
+    }
+
+    boolean hasChild() {
+        return !childType.isEmpty();
+    }
+
+    String childType() {
+        return childType;
+    }
+
+    EntityName child() {
+        return new EntityName(childType, owner.main().childIdOf(owner.step(), owner.pass(), key()));
+    }
+
+    void onChildStarted(String type) {
+        childType = type;
+    }
+
+    /** Returns whether the branch only waits for its child to be undone, and has no use for the child's result. */
+    boolean isChildAborted() {
+        return isChildAborted;
+    }
+
+    void onChildAborted() {
+        isChildAborted = true;
+    }
+
+    ActiveBranch toStored(long nowMillis) {
+        SagaProgress next = progress();
+        Duration delay = WorkflowReminders.newWakeupDelay(this, nowMillis);
+        long dueMillis = WorkflowReminders.hasWakeup(next) ? stored.dueMillis() : Long.MAX_VALUE;
+        if (delay != null) {
+            // Rounds up, so that the branch is never woken early.
+            long delayMillis = TimeUnit.MILLISECONDS.convert(delay)
+                    + (delay.getNano() % 1_000_000 > 0 && delay.getSeconds() < Integer.MAX_VALUE ? 1 : 0);
+            dueMillis = nowMillis + Math.min(Math.max(0, delayMillis), Long.MAX_VALUE - nowMillis);
+        }
+        return new ActiveBranch(index(), next, dueMillis, childType, isChildAborted);
+    }
+}

@@ -1,0 +1,24 @@
+package dev.muster.sharding.workflow;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The declaration of the branches of a {@code parallel} or {@code forEach} step. */
+public interface Branches<P> {
+    /** The highest number of branches of one step that run at the same time. */
+    int MAX_CONCURRENCY = 100;
+
+    /** Returns the action that starts the branches, or a refusal if the plan's items are invalid. May run user code. */
+    StepAction start(P plan);
+
+    /** Returns the definition of a branch, or null if this release has no such branch. */
+    @Nullable
+    StepDefinition<P, ?> find(String key);
+
+    /** Returns the branches that are known without a plan. */
+    List<StepDefinition<P, ?>> declared();
+
+    int concurrency();
+
+    boolean hasCompensation();
+}

@@ -1,0 +1,183 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.sharding.saga.FanOutState;
+import dev.muster.sharding.saga.FanOutState.ActiveBranch;
+import dev.muster.sharding.saga.FanOutState.CompletedBranch;
+import dev.muster.sharding.saga.Saga;
+import dev.muster.sharding.saga.SagaHistory;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Runs the branches of the current step during a {@link Transition}. The workflow keeps one position: its own saga
+ * waits at the step as it would for a reply, and learns the outcome when all branches are resolved.
+ *
+ * <p>Once a branch has failed, or the step itself, no further branch starts and those in progress are aborted. Each of
+ * them resolves its outcome and compensates itself. The saga then compensates the step, which runs this class again for
+ * the completed branches, in reverse order.
+ */
+final class FanOut<P> {
+    private final Transition<P> transition;
+    private final WorkflowContext<P> context;
+    private final Saga saga;
+    private final BranchRun.Owner<P> owner;
+    private final boolean isCompensation;
+    private final List<BranchRun<P>> active = new ArrayList<>();
+    private final List<CompletedBranch> completed;
+    private int started;
+    private boolean isIncomplete;
+
+    FanOut(Transition<P> transition, FanOutState stored) {
+        SagaProgress progress = transition.main().progress();
+        this.transition = transition;
+        this.context = transition.context();
+        this.saga = transition.main().saga();
+        this.owner = new BranchRun.Owner<>(
+                transition.main(), progress.step(), progress.turn(), stored.pass(), stored.keys());
+        this.isCompensation = progress.phase() == SagaPhase.UNDOING;
+        this.completed = new ArrayList<>(stored.completed());
+        this.started = stored.started();
+        this.isIncomplete = stored.isIncomplete();
+        stored.active().forEach(this::addBranch);
+    }
+
+    List<BranchRun<P>> active() {
+        return List.copyOf(active);
+    }
+
+    private BranchRun<P> addBranch(ActiveBranch stored) {
+        BranchRun<P> branch = new BranchRun<>(
+                owner,
+                stored,
+                context.definition().findBranch(owner.step(), owner.keys().get(stored.index())));
+        active.add(branch);
+        transition.onBranchAdded(branch);
+        return branch;
+    }
+
+    /** Runs branches until all have to wait. Returns true if the step has ended, in which case the saga has moved on. */
+    boolean advance() {
+        do {
+            propagateFailure();
+            for (BranchRun<P> branch : active()) {
+                while (branch.saga().shouldRunStepFunction()) {
+                    transition.runStepFunction(branch);
+                    propagateFailure();
+                }
+            }
+            removeFinishedBranches();
+        } while (active.stream().anyMatch(branch -> branch.saga().shouldRunStepFunction()) || startNextBranch());
+
+        storeInSaga();
+        if (!active.isEmpty()) {
+            reportPendingBranches();
+        } else if (isCompensation || (started == owner.keys().size() && !isIncomplete)) {
+            saga.onStepSucceeded(owner.turn(), context.nowMillis());
+        } else {
+            saga.onBranchesFailed(context.nowMillis());
+        }
+        return active.isEmpty();
+    }
+
+    /** Treats the step as completed or compensated without waiting for the branches in progress. */
+    void abandon() {
+        active.forEach(branch -> branch.saga().onStepSucceeded(branch.progress().turn(), context.nowMillis()));
+        active.clear();
+        storeInSaga();
+        saga.onStepSucceeded(owner.turn(), context.nowMillis());
+    }
+
+    private void storeInSaga() {
+        List<ActiveBranch> stored = active.stream()
+                .map(branch -> branch.toStored(context.nowMillis()))
+                .toList();
+        saga.setFlow(saga.flow()
+                .withFanOut(
+                        owner.step(),
+                        new FanOutState(owner.pass(), owner.keys(), started, stored, completed, isIncomplete)));
+    }
+
+    /** Fails the step if a branch has failed, and aborts the branches if the step has. */
+    private void propagateFailure() {
+        if (isCompensation) {
+            return;
+        }
+        for (BranchRun<P> branch : active) {
+            if (!saga.isFailing() && branch.saga().isFailing()) {
+                SagaHistory.Failure failure = branch.saga().failure();
+                saga.fail(failure.cause(), describe(branch, failure.reason()), context.nowMillis());
+            }
+        }
+        for (BranchRun<P> branch : active) {
+            if (saga.isFailing()
+                    && !branch.saga().isFailing()
+                    && branch.progress().phase() == SagaPhase.RUNNING) {
+                SagaHistory.Failure failure = saga.failure();
+                branch.saga().fail(failure.cause(), failure.reason(), context.nowMillis());
+                if (branch.hasChild()) {
+                    branch.onChildAborted();
+                    transition.undoChild(branch);
+                }
+            }
+        }
+    }
+
+    private static String describe(BranchRun<?> branch, String reason) {
+        return branch.key().isEmpty() ? reason : "[" + branch.path() + "] " + reason;
+    }
+
+    private void removeFinishedBranches() {
+        for (BranchRun<P> branch : active()) {
+            SagaProgress progress = branch.progress();
+            if (progress.isFinished()) {
+                active.remove(branch);
+                isIncomplete |= progress.phase() == SagaPhase.UNDONE;
+                if (!progress.done().isEmpty()) {
+                    completed.add(new CompletedBranch(branch.index(), branch.childType()));
+                }
+            }
+        }
+    }
+
+    private boolean startNextBranch() {
+        StepDefinition<P, ?> step = context.definition().find(owner.step());
+        Branches<P> branches = step == null ? null : step.branches();
+        if (active.size() >= (branches == null ? 1 : branches.concurrency())) {
+            return false;
+        }
+        if (isCompensation && !completed.isEmpty()) {
+            CompletedBranch last = completed.remove(completed.size() - 1);
+            SagaProgress done = SagaProgress.completed(
+                    StepRun.pathOf(owner.step(), owner.keys().get(last.index())));
+            SagaHistory.Failure failure = saga.failure();
+            addBranch(new ActiveBranch(last.index(), done, Long.MAX_VALUE, last.childType(), false))
+                    .saga()
+                    .fail(failure.cause(), failure.reason(), context.nowMillis());
+            return true;
+        }
+        if (!isCompensation && !saga.isFailing() && started < owner.keys().size()) {
+            addBranch(new ActiveBranch(started++, SagaProgress.NOT_STARTED, Long.MAX_VALUE, "", false))
+                    .saga()
+                    .start(context.nowMillis());
+            return true;
+        }
+        return false;
+    }
+
+    private void reportPendingBranches() {
+        int failures = 0;
+        boolean isStuck = false;
+        String lastFailure = "";
+        for (BranchRun<P> branch : active) {
+            SagaProgress progress = branch.progress();
+            failures += progress.failures();
+            if (!isStuck && !progress.trouble().isEmpty()) {
+                isStuck = progress.isStuck();
+                lastFailure = describe(branch, progress.trouble());
+            }
+        }
+        saga.onBranchesPending(failures, lastFailure, isStuck);
+    }
+}

@@ -1,0 +1,74 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.behavior.BehaviorOutput;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.slf4j.Logger;
+
+/** The attempts that one workflow instance has in flight to external services, by idempotency key. Not thread safe. */
+final class ServiceCalls {
+    private static final Logger LOG = OneLineLogger.of(Workflow.class);
+
+    private final WorkflowContext<?> context;
+    private final Map<String, ServiceCallAttempt> attempts = new HashMap<>();
+
+    ServiceCalls(WorkflowContext<?> context) {
+        this.context = context;
+    }
+
+    /**
+     * Starts a call once the current handler's write has committed, and abandons any earlier attempt at it.
+     *
+     * @param isResumed whether an earlier instance may have made the same attempt, whose outcome is then unknown
+     */
+    void startAfterCommit(StepAction.Call call, StepRun<?> run, boolean isResumed) {
+        StepDefinition<?, ?> definition = Objects.requireNonNull(run.definition());
+        ServiceCallAttempt.Target target = new ServiceCallAttempt.Target(
+                run.idempotencyKey(),
+                run.tag(),
+                run.progress(),
+                failure -> !isResumed && definition.provesNoEffect(failure));
+        context.behavior().sideEffects().addOutput(new BehaviorOutput.Pipe(pipe -> {
+            abandon(target.idempotencyKey());
+            ServiceCallAttempt attempt = new ServiceCallAttempt(
+                    context.host(),
+                    context.behavior().environment(),
+                    context.name(),
+                    target,
+                    pipe,
+                    context::stepResults,
+                    this::sendRetryToSelf);
+            attempts.put(target.idempotencyKey(), attempt);
+            call.start().accept(attempt);
+        }));
+    }
+
+    void abandon(String idempotencyKey) {
+        ServiceCallAttempt attempt = attempts.remove(idempotencyKey);
+        if (attempt != null) {
+            attempt.abandon();
+        }
+    }
+
+    /**
+     * Returns whether this instance's attempt has failed without effect. The report of an earlier instance does not
+     * count, because the call has been repeated since.
+     */
+    boolean hadNoEffect(String idempotencyKey) {
+        ServiceCallAttempt attempt = attempts.get(idempotencyKey);
+        return attempt != null && attempt.hadNoEffect();
+    }
+
+    /** Sends {@link Workflow#retry} to this workflow, which reactivates it if it has been passivated. Thread safe. */
+    void sendRetryToSelf() {
+        try {
+            context.host().sendRetryToSelf();
+        } catch (EntityException unsent) { // The next reminder or redelivery has the same effect.
+            LOG.debug("Failed to send a retry request to workflow {}: [{}]", context.name(), unsent.toString());
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.Persisted;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.saga.Saga;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.WorkflowState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Handles one incoming signal: passes it to the current step, stores it for a later step, or rejects it. */
+final class SignalHandler<P> {
+    private final WorkflowContext<P> context;
+    private final Transition<P> transition;
+    private final Saga saga;
+    private final SagaProgress progress;
+    private final Request<?, ?> signal;
+
+    SignalHandler(WorkflowContext<P> context, Request<?, ?> signal) {
+        this.context = context;
+        this.transition = new Transition<>(context, context.storedState());
+        this.saga = transition.main().saga();
+        this.progress = saga.progress();
+        this.signal = signal;
+    }
+
+    Effect<Void> handle() {
+        List<StepDefinition<P, ?>> steps = context.definition().stepsWaitingFor(signal.getClass());
+        for (StepDefinition<P, ?> step : steps) {
+            String stored = findRedelivered(step);
+            if (stored != null) {
+                return store(step, stored, null);
+            }
+        }
+        StepDefinition<P, ?> step = steps.stream()
+                .sorted(Comparator.comparing(candidate -> !isCurrent(candidate)))
+                .filter(this::accepts)
+                .findFirst()
+                .orElse(null);
+        if (step == null) {
+            return new Effect.Reject<>(context.name() + " is not waiting for a signal at the step ["
+                    + steps.get(0).name() + "]: " + context.status());
+        }
+        if (!step.hasKeepFunction() && progress.phase() != SagaPhase.NEW && transition.findStoredSignal(step) == null) {
+            saga.onSignal(step.name(), context.nowMillis());
+            return transition.toWrite().thenDone();
+        }
+        if (isCurrent(step) && transition.applySignal(signal)) {
+            return transition.toWrite().thenDone();
+        }
+        return store(step, WorkflowSignals.nameFor(step, signal), transition.findStoredSignal(step));
+    }
+
+    private boolean isCurrent(StepDefinition<P, ?> step) {
+        return progress.phase() == SagaPhase.RUNNING && step.name().equals(progress.step());
+    }
+
+    /** Returns the name of the stored signal that its reminder is delivering, or null if this signal is a new one. */
+    private @Nullable String findRedelivered(StepDefinition<P, ?> step) {
+        boolean isStillNeeded =
+                (saga.canContinue() || progress.phase() == SagaPhase.RUNNING) && !saga.isCompletedForGood(step.name());
+        return Stream.concat(Stream.of(WorkflowSignals.nameForStep(step.name())), saga.flow().earlySignals().stream())
+                .filter(name -> isStillNeeded && context.signals().isRedelivery(name, signal, context.nowMillis()))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** A step takes one signal. Only a signal that has made the current step stuck can be replaced. */
+    private boolean accepts(StepDefinition<P, ?> step) {
+        if (progress.phase() == SagaPhase.NEW && context.definition().earlySignalRetention() == null) {
+            return false;
+        }
+        boolean isTaken = transition.findStoredSignal(step) != null;
+        return saga.acceptsSignal(step.name()) && (!isTaken || (isCurrent(step) && progress.isStuck()));
+    }
+
+    /** Stores the signal under a name, in place of the signal {@code replaced} if that is not null. */
+    private Effect<Void> store(StepDefinition<P, ?> step, String name, @Nullable String replaced) {
+        try {
+            context.encodeOwnRequest(signal);
+        } catch (UnserializableMessage unstorable) { // A sender on this node has not encoded the signal.
+            return new Effect.Reject<>(
+                    context.name() + " cannot store the signal for [" + step.name() + "]: " + unstorable.getMessage());
+        }
+        List<String> arrivalOrder = new ArrayList<>(saga.flow().earlySignals());
+        boolean replacesOther = replaced != null && !replaced.equals(name);
+        if (replacesOther) {
+            arrivalOrder.remove(replaced);
+        }
+        if (WorkflowSignals.isNamedAfterType(name) && !arrivalOrder.contains(name)) {
+            arrivalOrder.add(name);
+        }
+        saga.setFlow(saga.flow().withEarlySignals(arrivalOrder));
+        Persisted<WorkflowState<P>> write = transition.toWrite();
+        if (replacesOther) {
+            write.cancelReminder(Objects.requireNonNull(replaced));
+        }
+        Duration retention = context.definition().earlySignalRetention();
+        if (progress.phase() == SagaPhase.NEW
+                && retention != null
+                && !context.signals().contains(name)) {
+            write.remind(WorkflowReminders.ERASURE_REMINDER, retention, Workflow.forget());
+        }
+        context.signals().store(write, name, signal, context.nowMillis() - progress.sinceMillis());
+        return write.thenDone();
+    }
+}

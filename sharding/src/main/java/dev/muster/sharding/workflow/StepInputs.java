@@ -1,0 +1,319 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.UndoContext;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowGraph;
+import dev.muster.sharding.WorkflowResult;
+import dev.muster.sharding.behavior.BehaviorOutput;
+import dev.muster.sharding.behavior.StepResults;
+import dev.muster.sharding.behavior.StepResults.Result;
+import dev.muster.sharding.codec.ReleaseMismatchException;
+import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.saga.Saga;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.workflow.StepInvoker.KeepResult;
+import java.time.Duration;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Handles the inputs that a workflow has asked for itself: replies, results of calls, reports of children, and
+ * reminders.
+ *
+ * <p>User code never makes a handler fail: {@link StepInvoker} converts its failures into progress that can be stored.
+ * If a step has succeeded but its result cannot be stored in the plan, the result is retained and passed to
+ * {@code keep} again after each backoff. A signal is retained in {@link WorkflowSignals}, a reply by the entity that
+ * sent it, and the result of a call in the node's {@link StepResults}.
+ *
+ * <p>To process a result or a changed step outside the current handler, the workflow sends itself
+ * {@link Workflow#retry}. Unlike the {@code Due} reminder, that request is harmless if it arrives late or twice.
+ */
+public final class StepInputs<P> {
+    private static final Logger LOG = OneLineLogger.of(Workflow.class);
+
+    /** How long after its last activity a workflow whose step is missing from this release stays listed as stuck. */
+    private static final Duration MISSING_STEP_ENTRY_TTL = Duration.ofHours(2);
+
+    private final WorkflowContext<P> context;
+    private final Transition<P> transition;
+    private final MainRun<P> main;
+
+    /** Prepares the handling of one input. */
+    StepInputs(WorkflowContext<P> context) {
+        this.context = context;
+        this.transition = new Transition<>(context, context.storedState());
+        this.main = transition.main();
+    }
+
+    Transition<P> transition() {
+        return transition;
+    }
+
+    /**
+     * Resumes the workflow after activation. This covers what no reminder or outbox message would trigger soon: it
+     * repeats interrupted calls, re-evaluates a wait for a signal, and renews the entry of a stuck workflow.
+     */
+    public void resume() {
+        SagaProgress progress = main.progress();
+        if (context.isStepMissing(progress)) {
+            LOG.warn(
+                    "Workflow {} is stuck: {}; deploy a release that has the step, or skip it",
+                    context.name(),
+                    Saga.missingStepReason(progress.step()));
+            context.runAfterCommit(this::registerMissingStep);
+        } else if (progress.isStuck()) {
+            context.registerAsStuck(context.status(), transition.longestBackoffMillis());
+        }
+        boolean needsRetry = isSignalWaitObsolete();
+        for (StepRun<P> run : transition.activeRuns()) {
+            if (run.progress().awaited() != AwaitedInput.CALL || run.definition() == null) {
+                continue;
+            }
+            if (findPendingResult(run) != null) {
+                needsRetry = true;
+            } else if (transition.evaluate(run) instanceof StepAction.Call call) {
+                context.calls().startAfterCommit(call, run, true);
+            }
+        }
+        if (needsRetry) {
+            context.behavior().sideEffects().addOutput(new BehaviorOutput.Pipe(pipe -> pipe.accept(Workflow::retry)));
+        }
+    }
+
+    private void registerMissingStep() {
+        context.behavior()
+                .stuckWorkflows()
+                .add(context.name(), context.status(), context.host().now(), MISSING_STEP_ENTRY_TTL);
+    }
+
+    /**
+     * Returns whether the workflow is stored as waiting for a signal, but the wait has to be re-evaluated. That is the
+     * case if a release has removed, changed or restored the step, or if the signal is already stored.
+     */
+    boolean isSignalWaitObsolete() {
+        SagaProgress progress = main.progress();
+        if (progress.awaited() != AwaitedInput.VALUE) {
+            return false;
+        }
+        StepDefinition<P, ?> step = main.definition();
+        return step == null
+                ? !progress.isStuck()
+                : !step.waitsForSignal() || progress.isStuck() || transition.findStoredSignal(step) != null;
+    }
+
+    public Effect<Void> onStepDeadline(int stepTurn) {
+        SagaProgress progress = main.progress();
+        if (stepTurn != progress.turn() || progress.phase() != SagaPhase.RUNNING) {
+            return new Effect.Done();
+        }
+        failStep(UndoContext.Cause.TIMED_OUT, "the step [" + progress.step() + "] was not done in time");
+        return transition.toWrite().thenDone();
+    }
+
+    /**
+     * Fails the current step. If it has a stored signal that {@code keep} has failed on, the sender has been
+     * acknowledged, so the step is compensated too. A step without a compensation is not treated as completed, because
+     * that could complete the workflow.
+     */
+    void failStep(UndoContext.Cause cause, String reason) {
+        SagaProgress progress = main.progress();
+        StepDefinition<P, ?> step = main.definition();
+        boolean mayHaveSignal = progress.phase() == SagaPhase.RUNNING
+                && progress.awaited() == AwaitedInput.RETRY
+                && !progress.isUnclear();
+        String signal = mayHaveSignal && step != null && step.waitsForSignal() && step.hasCompensation()
+                ? transition.findStoredSignal(step)
+                : null;
+        if (signal == null) {
+            main.saga().fail(cause, reason, context.nowMillis());
+            return;
+        }
+        try {
+            transition.keep(main, context.signals().read(signal));
+        } catch (Throwable unreadable) { // Decoding runs user code. The compensation gets the plan without the signal.
+            LOG.debug("Workflow {} failed to read the signal of step [{}]", context.name(), progress.step());
+        }
+        main.saga().failAfterStepSucceeded(cause, reason, context.nowMillis());
+    }
+
+    public Effect<Void> onWakeup(int stepTurn) {
+        if (stepTurn != main.progress().turn() || main.progress().step().isEmpty()) {
+            return new Effect.Done();
+        }
+        for (StepRun<P> run : transition.activeRuns()) {
+            if (!(run instanceof BranchRun<P> branch) || branch.isDue(context.nowMillis())) {
+                wake(run);
+            }
+        }
+        return transition.toWrite().thenDone();
+    }
+
+    private void wake(StepRun<P> run) {
+        if (tryPendingResult(run)) {
+            return;
+        }
+        SagaProgress progress = run.progress();
+        StepDefinition<P, ?> step = run.definition();
+        if (progress.phase() == SagaPhase.RUNNING
+                && progress.awaited() == AwaitedInput.TIME
+                && step != null
+                && step.kind() != WorkflowGraph.Kind.ACTION) {
+            run.saga().retryNow(); // A new release has replaced the pause with another kind of step.
+        } else {
+            run.saga().onWakeup(progress.turn(), context.nowMillis());
+        }
+    }
+
+    public Effect<Void> onCallCompleted(String tag, int failuresAtCallStart, String failure, boolean isRejected) {
+        StepRun<P> run = transition.findRun(tag);
+        if (run == null) {
+            return new Effect.Done();
+        }
+        if (!tryPendingResult(run)) {
+            if (isRejected || failure.isEmpty()) {
+                return new Effect
+                        .Done(); // With no pending result, this outcome belongs to an earlier run with this id.
+            }
+            boolean hadNoEffect = context.calls().hadNoEffect(run.idempotencyKey());
+            run.saga()
+                    .onCallFailed(
+                            run.progress().turn(), failuresAtCallStart, failure, hadNoEffect, context.nowMillis());
+        }
+        return transition.toWrite().thenDone();
+    }
+
+    /** Returns the result of a run's current step if it has arrived on this node but has not been stored yet. */
+    @Nullable
+    Result findPendingResult(StepRun<P> run) {
+        boolean isObsolete = run instanceof BranchRun<P> branch && branch.isChildAborted();
+        return run.definition() == null || isObsolete
+                ? null
+                : context.stepResults().get(run.idempotencyKey());
+    }
+
+    /** Passes a run's pending result to it. Returns false if there is none. */
+    boolean tryPendingResult(StepRun<P> run) {
+        Result result = findPendingResult(run);
+        if (result == null) {
+            return false;
+        }
+        Saga saga = run.saga();
+        SagaProgress progress = run.progress();
+        String key = run.idempotencyKey();
+        String rejection = result.rejectionReason();
+        if (rejection != null) {
+            saga.onStepRejected(progress.turn(), rejection, context.nowMillis());
+            context.runAfterCommit(() -> context.stepResults().remove(key));
+            return true;
+        }
+        context.runAfterCommit(result::confirmWrite);
+        if (progress.phase() == SagaPhase.RUNNING && result.isUnwritable()) {
+            saga.onResultNotStored(unwritableResultReason(progress), true);
+            return true;
+        }
+        result.beginWrite();
+        KeepResult<P> kept = transition.keep(run, result.value());
+        String failure = kept.failure();
+        if (failure == null) {
+            saga.onStepSucceeded(progress.turn(), context.nowMillis());
+            return true;
+        }
+        if (kept.isUnstorable()) {
+            context.stepResults().holdSoftly(key);
+        }
+        saga.onResultNotStored(failure, !kept.isUnstorable());
+        return true;
+    }
+
+    private static String unwritableResultReason(SagaProgress progress) {
+        return "the result of [" + progress.step()
+                + "] has not been written in several attempts; either the store fails"
+                + " the write, or another release that is still running cannot read the new plan";
+    }
+
+    /** Postpones a reply if its step does not exist in this release. */
+    void requireKnownTag(String tag) {
+        if (tag.equals(main.tag()) && context.isStepMissing(main.progress())) {
+            registerMissingStep();
+            throw new ReleaseMismatchException(
+                    Saga.missingStepReason(main.progress().step()));
+        }
+    }
+
+    /**
+     * Handles an entity's reply to a step. If the reply cannot be stored in the plan, the outbox message is left
+     * unanswered so that the receiver retains the reply. Any write in this handler would mark the message as answered,
+     * so a separate request stores the failure.
+     */
+    @Nullable
+    Supplier<Effect<?>> handlerForReply(String tag, @Nullable Object reply) {
+        if (tag.endsWith(BranchRun.CHILD_COMMAND_SUFFIX)) {
+            return null;
+        }
+        StepRun<P> run = transition.findRun(tag);
+        if (run == null || (run instanceof BranchRun<P> branch && branch.isChildAborted())) {
+            return Effect.Done::new;
+        }
+        SagaProgress progress = run.progress();
+        Object value =
+                run instanceof BranchRun<P> branch && branch.hasChild() && reply instanceof WorkflowResult<?> child
+                        ? child.plan()
+                        : reply;
+        Result result = context.stepResults().addIfAbsent(run.idempotencyKey(), Result.success(value));
+        String failure = progress.phase() == SagaPhase.RUNNING && result.isUnwritable()
+                ? unwritableResultReason(progress)
+                : transition.keep(run, value).failure();
+        if (failure == null) {
+            result.beginWrite();
+            return () -> {
+                run.saga().onStepSucceeded(progress.turn(), context.nowMillis());
+                return transition.toWrite().thenDone();
+            };
+        }
+        if (!progress.hasUnstoredResult()) {
+            context.calls().sendRetryToSelf();
+        }
+        throw new ReleaseMismatchException(failure);
+    }
+
+    Effect<Void> onRejected(String tag, String reason) {
+        StepRun<P> run = transition.findRun(tag.replace(BranchRun.CHILD_COMMAND_SUFFIX, ""));
+        if (run == null) {
+            if (!tag.endsWith(BranchRun.CHILD_COMMAND_SUFFIX)) {
+                LOG.warn("Workflow {} skipped a step whose request was later rejected: [{}]", context.name(), reason);
+            }
+            return new Effect.Done();
+        }
+        run.saga().onStepRejected(run.progress().turn(), reason, context.nowMillis());
+        return transition.toWrite().thenDone();
+    }
+
+    /** Handles the report of a child that has completed or has been undone. */
+    public Effect<Void> onChildEnded(String childId, boolean isUndone, String reason) {
+        BranchRun<P> branch = transition.activeBranches().stream()
+                .filter(candidate ->
+                        candidate.hasChild() && candidate.child().id().equals(childId))
+                .findFirst()
+                .orElse(null);
+        if (branch == null) {
+            return new Effect.Done();
+        }
+        SagaProgress progress = branch.progress();
+        boolean isCompensation = progress.phase() == SagaPhase.UNDOING;
+        if (!isUndone && (isCompensation || branch.isChildAborted())) {
+            return new Effect.Done(); // The child completed before the request to undo it arrived.
+        }
+        if (isUndone && !isCompensation) {
+            branch.saga().failWithoutEffect(UndoContext.Cause.REFUSED, reason, context.nowMillis());
+        } else if (!isCompensation && branch.definition().hasKeepFunction()) {
+            transition.fetchChildResult(branch);
+        } else {
+            branch.saga().onStepSucceeded(progress.turn(), context.nowMillis());
+        }
+        return transition.toWrite().thenDone();
+    }
+}

@@ -1,0 +1,65 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.sharding.saga.Saga;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One {@link Saga} during a {@link Transition}: the workflow's own, or that of a branch. Both kinds take the same inputs,
+ * so replies, calls, retries and unknown outcomes are handled in one way.
+ */
+abstract class StepRun<P> {
+    private final Saga saga;
+    private final SagaProgress previous;
+
+    /** What the step function returned last in this transition. */
+    private StepAction action = new StepAction.Nothing();
+
+    StepRun(Saga saga) {
+        this.saga = saga;
+        this.previous = saga.progress();
+    }
+
+    /** Returns the name by which operators and messages refer to a branch. */
+    static String pathOf(String step, String branchKey) {
+        return branchKey.isEmpty() ? step : step + "/" + branchKey;
+    }
+
+    /** Returns the definition of the current step, or null if the workflow is at none or this release lacks it. */
+    abstract @Nullable StepDefinition<P, ?> definition();
+
+    /** Returns the text by which a reply or a call's result finds this run, as long as it stays at its current step. */
+    abstract String tag();
+
+    /** Returns the idempotency key of the current step or of its compensation. */
+    abstract String idempotencyKey(SagaPhase phase);
+
+    /** Returns the idempotency key as of the start of the transition. */
+    abstract String previousIdempotencyKey();
+
+    final String idempotencyKey() {
+        return idempotencyKey(progress().phase());
+    }
+
+    final Saga saga() {
+        return saga;
+    }
+
+    final SagaProgress progress() {
+        return saga.progress();
+    }
+
+    /** Returns the progress as of the start of the transition. */
+    final SagaProgress previous() {
+        return previous;
+    }
+
+    final StepAction action() {
+        return action;
+    }
+
+    final void setAction(StepAction newAction) {
+        action = newAction;
+    }
+}

@@ -1,0 +1,146 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.Persisted;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowResult;
+import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.saga.FanOutState;
+import dev.muster.sharding.saga.ParentLink;
+import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.WorkflowState;
+import java.util.Objects;
+import java.util.SortedMap;
+import org.slf4j.Logger;
+
+/**
+ * Prepares the one write that ends a {@link Transition}: the new state, together with the outbox messages and reminders
+ * that it needs. Calls to external services start only after that write has committed.
+ */
+final class TransitionWriter<P> {
+    private static final Logger LOG = OneLineLogger.of(Workflow.class);
+
+    private final Transition<P> transition;
+    private final WorkflowContext<P> context;
+    private final WorkflowState<P> before;
+    private final WorkflowState<P> after;
+    private final boolean hasLeftStep;
+
+    TransitionWriter(Transition<P> transition, WorkflowState<P> after) {
+        this.transition = transition;
+        this.context = transition.context();
+        this.before = transition.before();
+        this.after = after;
+        this.hasLeftStep = after.progress().turn() != before.progress().turn();
+    }
+
+    Persisted<WorkflowState<P>> prepareWrite() {
+        Persisted<WorkflowState<P>> write = context.host().prepareSave(after);
+        updateStuckRegistry();
+        endActions(transition.main());
+        transition.allBranches().forEach(this::endActions);
+        transition.activeRuns().forEach(this::startAction);
+        transition.childMessages().forEach(this::send);
+        releaseChildren();
+        if (hasLeftStep) {
+            context.signals().deleteObsolete(write, transition.main().saga(), transition.usedSignals());
+        }
+        new WorkflowReminders<>(transition, write, after).update();
+        if (after.progress().isFinished() && hasLeftStep) {
+            announceEnd();
+        }
+        return write;
+    }
+
+    private void updateStuckRegistry() {
+        SagaProgress previous = before.progress();
+        SagaProgress next = after.progress();
+        if (next.isStuck() && !previous.isStuck()) {
+            context.runAfterCommit(() ->
+                    LOG.warn("Workflow {} is stuck at step [{}]: [{}]", context.name(), next.step(), next.trouble()));
+        }
+        if (next.isStuck()) {
+            context.registerAsStuck(context.statusOf(after), transition.longestBackoffMillis());
+        } else if (previous.isStuck() || context.isStepMissing(previous)) {
+            context.runAfterCommit(() -> context.behavior().stuckWorkflows().remove(context.name()));
+        }
+    }
+
+    /** Abandons the call that a run no longer waits for, and drops the result of a step that it has left. */
+    private void endActions(StepRun<P> run) {
+        SagaProgress next = run.progress();
+        boolean hasLeft = next.turn() != run.previous().turn();
+        if (run.previous().step().isEmpty()
+                || (!hasLeft
+                        && (next.awaited() == AwaitedInput.CALL
+                                || run.previous().awaited() != AwaitedInput.CALL))) {
+            return;
+        }
+        String key = run.previousIdempotencyKey();
+        context.runAfterCommit(() -> {
+            context.calls().abandon(key);
+            if (hasLeft) {
+                context.stepResults().remove(key);
+            }
+        });
+    }
+
+    private void startAction(StepRun<P> run) {
+        AwaitedInput awaited = run.progress().awaited();
+        if (awaited == AwaitedInput.ANSWER && run.action() instanceof StepAction.Ask ask) {
+            send(new OutgoingMessage(0, ask.to(), ask.message(), run.tag()));
+        } else if (awaited == AwaitedInput.CALL && run.action() instanceof StepAction.Call call) {
+            context.calls().startAfterCommit(call, run, false);
+        }
+    }
+
+    /** Releases the children that the new state no longer refers to, because nothing can undo them anymore. */
+    private void releaseChildren() {
+        before.flowOrEmpty().fanOuts().forEach((step, fanOut) -> {
+            FanOutState next = after.flowOrEmpty().fanOuts().get(step);
+            if (fanOut.equals(next)) {
+                return;
+            }
+            SortedMap<Integer, String> released = fanOut.childTypes();
+            if (next != null && next.pass() == fanOut.pass()) {
+                released.keySet().removeAll(next.childTypes().keySet());
+            }
+            released.forEach((index, type) -> sendUntagged(
+                    new EntityName(
+                            type,
+                            transition
+                                    .main()
+                                    .childIdOf(
+                                            step, fanOut.pass(), fanOut.keys().get(index))),
+                    context.host().createReleaseChildRequest()));
+        });
+    }
+
+    private void announceEnd() {
+        WorkflowStatus status = context.statusOf(after);
+        context.endWaiters().replyAll(status);
+        context.resultWaiters().replyAll(new WorkflowResult<>(status, Objects.requireNonNull(after.currentPlan())));
+        ParentLink parent = after.flowOrEmpty().parent();
+        if (parent != null && !parent.isReleased()) {
+            sendUntagged(
+                    new EntityName(parent.type(), parent.id()),
+                    context.host()
+                            .createChildEndedRequest(
+                                    context.name().id(),
+                                    status.phase() == WorkflowStatus.Phase.UNDONE,
+                                    status.reason()));
+        }
+    }
+
+    private void sendUntagged(EntityName to, Request<?, ?> request) {
+        send(new OutgoingMessage(0, to, context.encodeOwnRequest(request), ""));
+    }
+
+    private void send(OutgoingMessage message) {
+        context.behavior().sideEffects().attachToWrite(message, after);
+    }
+}

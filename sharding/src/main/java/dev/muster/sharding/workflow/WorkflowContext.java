@@ -1,0 +1,125 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.sharding.Request;
+import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.behavior.BehaviorOutput;
+import dev.muster.sharding.behavior.DeferredReplyQueue;
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.OutboxTarget;
+import dev.muster.sharding.behavior.StepResults;
+import dev.muster.sharding.behavior.StuckWorkflows;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.delivery.Reminders;
+import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.WorkflowState;
+import java.time.Duration;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The services and the in-memory state of one workflow instance, which its handlers and transitions share. */
+final class WorkflowContext<P> {
+    private final EntityBehavior behavior;
+    private final WorkflowHost<?, P> host;
+    private final WorkflowDefinition<P> definition;
+    private final EntityName name;
+    private final StepInvoker invoker;
+    private final WorkflowSignals signals;
+    private final ServiceCalls calls = new ServiceCalls(this);
+    private final DeferredReplyQueue endWaiters = new DeferredReplyQueue();
+    private final DeferredReplyQueue resultWaiters = new DeferredReplyQueue();
+
+    WorkflowContext(
+            EntityBehavior behavior,
+            WorkflowHost<?, P> host,
+            WorkflowDefinition<P> definition,
+            TypeProtocol protocol,
+            Supplier<@Nullable Reminders> reminders) {
+        this.behavior = behavior;
+        this.host = host;
+        this.definition = definition;
+        this.name = new EntityName(protocol.name(), behavior.id());
+        this.invoker = new StepInvoker(name, protocol);
+        this.signals = new WorkflowSignals(protocol, reminders);
+    }
+
+    EntityBehavior behavior() {
+        return behavior;
+    }
+
+    WorkflowHost<?, P> host() {
+        return host;
+    }
+
+    WorkflowDefinition<P> definition() {
+        return definition;
+    }
+
+    EntityName name() {
+        return name;
+    }
+
+    StepInvoker invoker() {
+        return invoker;
+    }
+
+    WorkflowSignals signals() {
+        return signals;
+    }
+
+    ServiceCalls calls() {
+        return calls;
+    }
+
+    DeferredReplyQueue endWaiters() {
+        return endWaiters;
+    }
+
+    DeferredReplyQueue resultWaiters() {
+        return resultWaiters;
+    }
+
+    StepResults stepResults() {
+        return behavior.stuckWorkflows().stepResults();
+    }
+
+    long nowMillis() {
+        return host.now().toEpochMilli();
+    }
+
+    @SuppressWarnings("unchecked") // Only this package creates the state of a workflow, so it always has this type.
+    WorkflowState<P> storedState() {
+        return (WorkflowState<P>) behavior.state();
+    }
+
+    WorkflowStatus statusOf(WorkflowState<P> state) {
+        return WorkflowStatuses.statusOf(state, step -> definition.find(step) != null);
+    }
+
+    WorkflowStatus status() {
+        return statusOf(storedState());
+    }
+
+    /** Returns whether the workflow is at a step that this release does not declare. */
+    boolean isStepMissing(SagaProgress progress) {
+        return !progress.step().isEmpty() && definition.find(progress.step()) == null;
+    }
+
+    /** Encodes one of Muster's own workflow requests. One without a plan is the same for every workflow type. */
+    EncodedValue encodeOwnRequest(Request<?, ?> request) {
+        return OutboxTarget.of(host.self()).encodeRequest(request);
+    }
+
+    /** Runs an action once the handler's write has committed, or when the handler returns if it writes nothing. */
+    void runAfterCommit(Runnable action) {
+        behavior.sideEffects().addOutput(new BehaviorOutput.Send(action));
+    }
+
+    /** Lists the workflow as stuck for long enough to outlast its next attempt, which renews the entry. */
+    void registerAsStuck(WorkflowStatus status, long backoffMillis) {
+        StuckWorkflows stuckWorkflows = behavior.stuckWorkflows();
+        Duration timeToLive = Duration.ofMillis(backoffMillis).multipliedBy(2).plusMinutes(2);
+        runAfterCommit(() -> stuckWorkflows.add(name, status, host.now(), timeToLive));
+    }
+}

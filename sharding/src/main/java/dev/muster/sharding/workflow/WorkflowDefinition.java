@@ -1,0 +1,215 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.sharding.UndoContext.Cause;
+import dev.muster.sharding.WorkflowGraph;
+import dev.muster.sharding.WorkflowGraph.Edge;
+import dev.muster.sharding.WorkflowGraph.Kind;
+import dev.muster.sharding.saga.StepEdges;
+import dev.muster.sharding.saga.StepGraph;
+import dev.muster.sharding.saga.StepPolicy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Everything that a workflow's constructor declares. */
+public final class WorkflowDefinition<P> {
+    private final Class<?> workflowClass;
+    private final Map<String, StepDefinition<P, ?>> steps = new LinkedHashMap<>();
+    private final List<StepDefinition<P, ?>> unusedBranches = new ArrayList<>();
+    private @Nullable Duration retention;
+    private @Nullable Duration earlySignalRetention;
+
+    /** Built on first use, which is after the constructor. */
+    private @Nullable StepGraph graph;
+
+    public WorkflowDefinition(Class<?> workflowClass) {
+        this.workflowClass = workflowClass;
+    }
+
+    /** Appends a step. Returns false if a step with the same name already exists. */
+    public boolean addStep(StepDefinition<P, ?> step) {
+        return steps.putIfAbsent(step.name(), step) == null;
+    }
+
+    /** Records a branch, which a {@code parallel} step must then claim. */
+    public void addBranch(StepDefinition<P, ?> branch) {
+        unusedBranches.add(branch);
+    }
+
+    /** Returns false if the argument is not a branch, or already belongs to a step. */
+    public boolean claimBranch(StepDefinition<P, ?> branch) {
+        return unusedBranches.remove(branch);
+    }
+
+    public void setRetention(Duration duration) {
+        retention = duration;
+    }
+
+    public void setEarlySignalRetention(Duration duration) {
+        earlySignalRetention = duration;
+    }
+
+    /** Returns how long a finished workflow is kept, or null if it is kept until it is erased on request. */
+    @Nullable
+    Duration retention() {
+        return retention;
+    }
+
+    /** Returns how long signals wait for the start, or null if they are rejected before it. */
+    @Nullable
+    Duration earlySignalRetention() {
+        return earlySignalRetention;
+    }
+
+    public List<String> stepNames() {
+        return List.copyOf(steps.keySet());
+    }
+
+    @Nullable
+    StepDefinition<P, ?> find(String step) {
+        return steps.get(step);
+    }
+
+    /** Returns the steps that wait for a type of signal, in the order of their declaration. */
+    public List<StepDefinition<P, ?>> stepsWaitingFor(Class<?> signalType) {
+        return steps.values().stream()
+                .filter(step -> step.signals().stream().anyMatch(signal -> signal.type() == signalType))
+                .toList();
+    }
+
+    /** Returns whether only {@code waitForAny} steps use a type of signal, in which case another may share it. */
+    public boolean isSharedSignal(Class<?> signalType) {
+        List<StepDefinition<P, ?>> waiting = stepsWaitingFor(signalType);
+        return !waiting.isEmpty()
+                && waiting.stream().allMatch(step -> step.signals().get(0).keep() != null);
+    }
+
+    /** Returns the definition of a branch. If this release lacks it, all its functions fail. */
+    StepDefinition<P, ?> findBranch(String stepName, String key) {
+        StepDefinition<P, ?> step = steps.get(stepName);
+        Branches<P> branches = step == null ? null : step.branches();
+        StepDefinition<P, ?> branch = branches == null
+                ? (key.isEmpty() && step != null && step.kind() == Kind.ACTION ? step : null)
+                : (key.isEmpty() ? null : branches.find(key));
+        String path = StepRun.pathOf(stepName, key);
+        return branch == null ? StepDefinition.failing(path, "this release has no branch [" + path + "]") : branch;
+    }
+
+    StepGraph graph() {
+        if (graph == null) {
+            graph = new StepGraph(
+                    steps.values().stream().map(StepDefinition::toPolicy).toList());
+        }
+        return graph;
+    }
+
+    /**
+     * Checks the declarations that refer to other steps or depend on each other. A step that cannot be reached is
+     * allowed, because running workflows of an earlier release may still be at it.
+     *
+     * @throws IllegalStateException if there is a problem
+     */
+    public void validate() {
+        require(
+                unusedBranches.isEmpty(),
+                () -> unusedBranches.get(0).name(),
+                "is a branch, and must be passed to parallel(...)");
+        for (StepDefinition<P, ?> step : steps.values()) {
+            StepPolicy policy = step.toPolicy();
+            for (String target : graph().allTargets(policy)) {
+                require(
+                        target.equals(StepGraph.END) || steps.containsKey(target),
+                        step::name,
+                        "continues at [" + target + "], which is not one of the steps " + steps.keySet());
+            }
+            require(
+                    step.timeout() != null || !policy.edges().detours().containsKey(Cause.TIMED_OUT),
+                    step::name,
+                    "has onTimeout(...), so it needs within(...)");
+            require(
+                    !step.hasCompensation() || !graph().isRepeatable(step.name()),
+                    step::name,
+                    "is part of a loop, so it cannot have undo(...); move the step out of the loop, or let a step after the loop compensate what the plan has recorded");
+            require(
+                    step.kind() != Kind.PARALLEL || !step.hasActionOptions(),
+                    step::name,
+                    "is parallel, so keep(...), undo(...) and the options for calls belong on its branches");
+            validateUndoOptions(step);
+            Branches<P> branches = step.branches();
+            for (StepDefinition<P, ?> branch :
+                    branches == null ? List.<StepDefinition<P, ?>>of() : branches.declared()) {
+                require(
+                        branch.timeout() == null && branch.toPolicy().edges().equals(StepEdges.NONE),
+                        branch::name,
+                        "is a branch, so within(...), next(...) and other transitions belong on the step ["
+                                + step.name() + "]");
+                validateUndoOptions(branch);
+            }
+        }
+    }
+
+    private void validateUndoOptions(StepDefinition<P, ?> step) {
+        require(
+                step.hasCompensation() || !step.toPolicy().canUndoUnknownOutcome(),
+                step::name,
+                "has undoEvenIfUnknown(), so it needs undo(...)");
+    }
+
+    private void require(boolean holds, Supplier<String> step, String problem) {
+        if (!holds) {
+            throw new IllegalStateException(
+                    "the step [" + step.get() + "] of " + workflowClass.getSimpleName() + " " + problem);
+        }
+    }
+
+    /** Validates the declarations and returns their public description. */
+    public WorkflowGraph describeGraph() {
+        validate();
+        List<WorkflowGraph.Step> nodes = new ArrayList<>();
+        Set<Edge> edges = new LinkedHashSet<>();
+        for (StepDefinition<P, ?> step : steps.values()) {
+            Branches<P> branches = step.branches();
+            List<String> parts = branches == null
+                    ? step.signals().stream()
+                            .map(signal -> signal.type().getSimpleName())
+                            .toList()
+                    : branches.declared().stream().map(StepDefinition::name).toList();
+            nodes.add(new WorkflowGraph.Step(
+                    step.name(), step.kind(), parts, step.isConditional(), step.hasCompensation()));
+            addEdges(step, edges);
+        }
+        return new WorkflowGraph(nodes, List.copyOf(edges));
+    }
+
+    private void addEdges(StepDefinition<P, ?> step, Set<Edge> edges) {
+        String successor = graph().successorOf(step.name());
+        StepEdges declared = step.toPolicy().edges();
+        for (StepDefinition.SignalCase<P> signal : step.signals()) {
+            edges.add(new Edge(
+                    step.name(),
+                    Objects.requireNonNullElse(signal.target(), successor),
+                    signal.type().getSimpleName(),
+                    false));
+        }
+        if (!step.waitsForSignal()) {
+            edges.add(new Edge(step.name(), successor, "", false));
+            declared.choices().forEach(target -> edges.add(new Edge(step.name(), target, "", false)));
+        } else if (step.isConditional()) {
+            edges.add(new Edge(step.name(), successor, "skipped", false));
+        }
+        declared.detours()
+                .forEach((cause, target) -> edges.add(new Edge(
+                        step.name(),
+                        target,
+                        cause.name().toLowerCase(Locale.ROOT).replace('_', ' '),
+                        true)));
+    }
+}

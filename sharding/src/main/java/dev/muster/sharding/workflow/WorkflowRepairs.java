@@ -1,0 +1,188 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.UndoContext.Cause;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowGraph;
+import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.behavior.StepResults.Result;
+import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.saga.ParentLink;
+import dev.muster.sharding.saga.Saga;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.WorkflowState;
+import java.util.List;
+import org.slf4j.Logger;
+
+/** Handles one request that intervenes in a workflow: a retry, a skip or an undo, by an operator or by the parent. */
+public final class WorkflowRepairs<P> {
+    private static final Logger LOG = OneLineLogger.of(Workflow.class);
+
+    private final WorkflowContext<P> context;
+    private final StepInputs<P> inputs;
+    private final Transition<P> transition;
+    private final Saga saga;
+    private final SagaProgress progress;
+
+    WorkflowRepairs(WorkflowContext<P> context) {
+        this.context = context;
+        this.inputs = new StepInputs<>(context);
+        this.transition = inputs.transition();
+        this.saga = transition.main().saga();
+        this.progress = saga.progress();
+    }
+
+    public Effect<WorkflowStatus> onRetry() {
+        boolean isChanged = false;
+        for (StepRun<P> run : transition.activeRuns()) {
+            isChanged |= retry(run);
+        }
+        if (isChanged) {
+            return transition.toWrite().thenReply(context::statusOf);
+        }
+        // No action is needed for a reply that could not be stored, because it will be delivered again shortly.
+        return transition.activeRuns().stream().anyMatch(run -> run.progress().hasUnstoredResult())
+                ? new Effect.Reply<>(context.status())
+                : reject("has nothing to retry");
+    }
+
+    private boolean retry(StepRun<P> run) {
+        SagaProgress current = run.progress();
+        if (inputs.tryPendingResult(run)) {
+            return true;
+        }
+        if (inputs.isSignalWaitObsolete()) {
+            saga.onWakeup(current.turn(), context.nowMillis());
+            return true;
+        }
+        boolean canRetry = current.awaited() == AwaitedInput.RETRY
+                || (current.awaited() == AwaitedInput.NONE && current.hasUnstoredResult());
+        if (canRetry) {
+            run.saga().retryNow();
+        }
+        return canRetry;
+    }
+
+    public Effect<WorkflowStatus> onSkip(String step) {
+        List<? extends StepRun<P>> runs = findRuns(step);
+        if (runs.isEmpty()) {
+            return reject("is not at the step [" + step + "]");
+        }
+        StepDefinition<P, ?> definition = transition.main().definition();
+        if (definition != null
+                && definition.kind() == WorkflowGraph.Kind.CHOICE
+                && progress.phase() == SagaPhase.RUNNING) {
+            return reject("cannot skip [" + step + "], because only that step can choose the next one");
+        }
+        boolean isWholeStep = step.equals(progress.step());
+        List<? extends StepRun<P>> skipped = runs.stream()
+                .filter(run -> definition == null
+                        || (isWholeStep && runs.size() > 1
+                                ? run.progress().isStuck()
+                                : run.saga().canSkipStep()))
+                .toList();
+        if (skipped.isEmpty()) {
+            return new Effect.Reject<>(context.name() + " is waiting for the result of the step [" + step
+                    + "], which may still be a rejection; the step can be skipped only between attempts or "
+                    + "when the workflow is stuck");
+        }
+        LOG.info("Workflow {} is skipping step [{}] on request", context.name(), step);
+        saga.addHistoryEntry("skip requested for [" + step + "]", context.nowMillis());
+        if (definition == null && isWholeStep && transition.hasActiveBranches()) {
+            transition.abandonBranches();
+        } else {
+            skipped.forEach(run -> run.saga().onStepSucceeded(run.progress().turn(), context.nowMillis()));
+        }
+        return transition.toWrite().thenReply(context::statusOf);
+    }
+
+    /** Returns the runs that the name of the current step, or the path of one of its branches, refers to. */
+    private List<? extends StepRun<P>> findRuns(String step) {
+        return transition.activeRuns().stream()
+                .filter(run -> !progress.step().isEmpty()
+                        && (progress.step().equals(step)
+                                || run.progress().step().equals(step)))
+                .toList();
+    }
+
+    public Effect<WorkflowStatus> onUndo(String reason) {
+        if (progress.phase() == SagaPhase.NEW || progress.phase() == SagaPhase.DONE) {
+            return reject("cannot be undone");
+        }
+        if (progress.phase() != SagaPhase.RUNNING && !saga.canContinue()) {
+            return new Effect.Reply<>(statusAfterUndo(context.storedState()));
+        }
+        abort(Cause.REQUESTED, reason);
+        return transition.toWrite().thenReply(this::statusAfterUndo);
+    }
+
+    /** Aborts the workflow. A step that has succeeded does not have to wait until its result can be stored. */
+    private void abort(Cause cause, String reason) {
+        if (transition.hasActiveBranches() || !progress.hasUnstoredResult()) {
+            inputs.failStep(cause, reason);
+        }
+        for (StepRun<P> run : transition.activeRuns()) {
+            if (run.progress().hasUnstoredResult() && !(run instanceof BranchRun<P> branch && branch.hasChild())) {
+                Result result = inputs.findPendingResult(run);
+                if (result != null && result.rejectionReason() == null) {
+                    transition.keep(run, result.value());
+                }
+                run.saga().failAfterStepSucceeded(cause, reason, context.nowMillis());
+            }
+        }
+    }
+
+    public Effect<WorkflowStatus> onUndoAssumingNoEffect(String step, String reason) {
+        List<? extends StepRun<P>> unresolved =
+                findRuns(step).stream().filter(this::hasUnknownOutcome).toList();
+        if (unresolved.isEmpty()) {
+            return reject("has no call with an unknown outcome at the step [" + step + "]");
+        }
+        LOG.info("Workflow {} is assuming on request that the call of step [{}] had no effect", context.name(), step);
+        saga.addHistoryEntry("the call of [" + step + "] is assumed to have had no effect", context.nowMillis());
+        if (transition.hasActiveBranches()) {
+            saga.fail(Cause.REQUESTED, reason, context.nowMillis());
+        }
+        unresolved.forEach(run -> run.saga().failWithoutEffect(Cause.REQUESTED, reason, context.nowMillis()));
+        return transition.toWrite().thenReply(this::statusAfterUndo);
+    }
+
+    private boolean hasUnknownOutcome(StepRun<P> run) {
+        SagaProgress current = run.progress();
+        return current.phase() == SagaPhase.RUNNING
+                && current.isUnclear()
+                && !current.hasUnstoredResult()
+                && inputs.findPendingResult(run) == null;
+    }
+
+    /** If the compensation cannot start yet, the reason in the reply says what it is waiting for. */
+    private WorkflowStatus statusAfterUndo(WorkflowState<P> state) {
+        WorkflowStatus status = context.statusOf(state);
+        if (state.progress().phase() != SagaPhase.RUNNING) {
+            return status;
+        }
+        String wait = WorkflowStatuses.describeWait(new Transition<>(context, state));
+        return new WorkflowStatus(
+                status.phase(), status.step(), status.since(), status.reason() + "; the undo is waiting for " + wait);
+    }
+
+    /** Makes a running or completed child compensate. It reports to its parent when it is undone. */
+    public Effect<Void> onUndoByParent(String reason) {
+        ParentLink parent = saga.flow().parent();
+        if (parent == null || parent.isReleased()) {
+            return reject("is not a child that can be undone");
+        }
+        if (progress.phase() == SagaPhase.UNDONE) {
+            return new Effect.Done(); // Its report is on the way.
+        }
+        saga.setFlow(saga.flow().withParent(parent.withUndoRequested()));
+        abort(Cause.PARENT, reason);
+        return transition.toWrite().thenDone();
+    }
+
+    private <R> Effect<R> reject(String problem) {
+        return new Effect.Reject<>(context.name() + " " + problem + ": " + context.status());
+    }
+}

@@ -1,0 +1,134 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.sharding.WorkflowDetails;
+import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.WorkflowStatus.Phase;
+import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.saga.FanOutState;
+import dev.muster.sharding.saga.ParentLink;
+import dev.muster.sharding.saga.Saga;
+import dev.muster.sharding.saga.SagaHistory;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.WorkflowState;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Describes the stored state of a workflow for callers and operators. */
+public final class WorkflowStatuses {
+    private WorkflowStatuses() {}
+
+    /**
+     * Returns the status of a stored workflow.
+     *
+     * @param isDeclaredStep tests whether this release has a step
+     */
+    public static WorkflowStatus statusOf(WorkflowState<?> state, Predicate<String> isDeclaredStep) {
+        SagaProgress progress = state.progress();
+        WorkflowStatus status = statusOf(progress);
+        if (!progress.step().isEmpty() && !isDeclaredStep.test(progress.step())) {
+            return new WorkflowStatus(
+                    Phase.STUCK, status.step(), status.since(), Saga.missingStepReason(progress.step()));
+        }
+        SagaHistory.Failure failure = state.historyOrEmpty().failure();
+        if (state.flowOrEmpty().detour() != null && failure != null && !progress.isStuck()) {
+            // The step is resolved or compensated only so that the workflow can continue elsewhere.
+            return new WorkflowStatus(
+                    Phase.RUNNING,
+                    status.step(),
+                    status.since(),
+                    status.reason().isEmpty() ? failure.reason() : status.reason());
+        }
+        return status;
+    }
+
+    private static WorkflowStatus statusOf(SagaProgress progress) {
+        Phase phase = progress.isStuck()
+                ? Phase.STUCK
+                : Phase.valueOf(progress.phase().name());
+        if (phase == Phase.RUNNING && !progress.undoBecause().isEmpty()) {
+            phase = Phase.UNDOING;
+        } else if (phase == Phase.RUNNING
+                && (progress.awaited() == AwaitedInput.TIME || progress.awaited() == AwaitedInput.VALUE)) {
+            phase = Phase.WAITING;
+        }
+        String reason = progress.trouble().isEmpty() ? progress.undoBecause() : progress.trouble();
+        return new WorkflowStatus(phase, progress.step(), Instant.ofEpochMilli(progress.sinceMillis()), reason);
+    }
+
+    /** Describes the state from which a transition starts. */
+    static <P> WorkflowDetails detailsOf(Transition<P> transition) {
+        WorkflowState<P> state = transition.before();
+        SagaProgress progress = state.progress();
+        FanOutState fanOut = state.activeFanOut();
+        ParentLink parent = state.flowOrEmpty().parent();
+        return new WorkflowDetails(
+                transition.context().statusOf(state),
+                describeWait(transition),
+                progress.done(),
+                state.flowOrEmpty().passOf(progress.step()),
+                fanOut == null ? 0 : fanOut.keys().size(),
+                fanOut == null ? 0 : fanOut.completed().size(),
+                transition.activeBranches().stream()
+                        .map(branch -> new WorkflowDetails.Branch(
+                                statusOf(branch.progress()),
+                                branch.childType(),
+                                branch.hasChild() ? branch.child().id() : ""))
+                        .toList(),
+                parent == null ? "" : parent.type(),
+                parent == null ? "" : parent.id(),
+                state.historyOrEmpty().entries().stream()
+                        .map(entry -> new WorkflowDetails.Event(
+                                Instant.ofEpochMilli(entry.at()), entry.step(), entry.text(), entry.times()))
+                        .toList());
+    }
+
+    /** Describes what a workflow is waiting for, as a noun phrase. Empty before the start and after the end. */
+    static <P> String describeWait(Transition<P> transition) {
+        SagaProgress progress = transition.main().progress();
+        if (progress.step().isEmpty()) {
+            return "";
+        }
+        if (transition.context().isStepMissing(progress)) {
+            return "a release that has the step [" + progress.step() + "], or an operator who skips it";
+        }
+        List<? extends StepRun<P>> runs = transition.activeRuns();
+        StepRun<P> first = runs.get(0);
+        for (StepRun<P> run : runs) {
+            first = run.progress().isStuck() && !first.progress().isStuck() ? run : first;
+        }
+        int others = runs.size() - 1;
+        return describeWait(first)
+                + (others == 0 ? "" : ", and " + others + (others == 1 ? " other branch" : " other branches"));
+    }
+
+    private static String describeWait(StepRun<?> run) {
+        SagaProgress progress = run.progress();
+        String subject =
+                (progress.phase() == SagaPhase.UNDOING ? "the compensation of [" : "[") + progress.step() + "]";
+        if (progress.hasUnstoredResult()) {
+            return "the result of " + subject + " to be stored in the plan";
+        }
+        if (progress.isUnclear() && progress.phase() == SagaPhase.RUNNING) {
+            return "the outcome of the call of " + subject + ", which may have taken effect";
+        }
+        StepDefinition<?, ?> step = run.definition();
+        return switch (progress.awaited()) {
+            case ANSWER ->
+                run instanceof BranchRun<?> branch && branch.hasChild()
+                        ? "the child workflow " + branch.child()
+                        : "the reply to the request of " + subject;
+            case CALL -> "the result of the call of " + subject;
+            case TIME -> "the end of the pause of " + subject;
+            case VALUE ->
+                step == null || !step.waitsForSignal()
+                        ? "a signal"
+                        : step.signals().stream()
+                                .map(signal -> signal.type().getSimpleName())
+                                .collect(Collectors.joining(" or ", "the signal ", ""));
+            case RETRY, NONE -> "the next attempt at " + subject;
+        };
+    }
+}
