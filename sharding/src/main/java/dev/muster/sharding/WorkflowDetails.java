@@ -4,8 +4,8 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * What a {@link Workflow} is doing and has done recently, which is the reply to {@link Workflow#describe}. It contains
- * neither the plan nor signals.
+ * What a {@link Workflow} is doing and has done recently, which is the reply to {@link Workflow#describeRun}. It
+ * contains neither the plan nor signals.
  *
  * @param status the current status
  * @param waitingFor a description of what has to happen next; empty before the start and after the end
