@@ -100,6 +100,11 @@ public final class StoredEntityInspector {
                 + stored.getClass().getName());
     }
 
+    /** Decodes a value from the durable state store. This runs upcasts, which may throw anything. */
+    public Object decodeState(Object stored) {
+        return protocol.decodeState(((StoredState) stored).state());
+    }
+
     /**
      * Rebuilds the state that an event-sourced entity would recover.
      *
