@@ -2,7 +2,6 @@ package dev.muster.sharding;
 
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.behavior.OutboxTarget;
-import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.saga.ParentLink;
 import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.WorkflowState;
@@ -89,8 +88,13 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     record ChildEnded<W extends Workflow<W, P>, P>(String childId, boolean isUndone, String reason)
             implements Request<W, Void> {}
 
+    /**
+     * Aborts a child on behalf of its parent.
+     *
+     * @param mayComplete whether the parent compensates a completed child itself, so that the child is not reopened
+     */
     @Wire("Workflow.UndoChild")
-    record UndoChild<W extends Workflow<W, P>, P>(String reason) implements Request<W, Void> {}
+    record UndoChild<W extends Workflow<W, P>, P>(String reason, boolean mayComplete) implements Request<W, Void> {}
 
     @Wire("Workflow.ReleaseChild")
     record ReleaseChild<W extends Workflow<W, P>, P>() implements Request<W, Void> {}
@@ -158,7 +162,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
                         ((StartChild<W, P>) start).plan(),
                         new ParentLink(start.parentType(), start.parentId(), start.depth(), false, false)));
         addHandler(ChildEnded.class, end -> runner.inputs().onChildEnded(end.childId(), end.isUndone(), end.reason()));
-        addHandler(UndoChild.class, undo -> runner.repairs().onUndoByParent(undo.reason()));
+        addHandler(UndoChild.class, undo -> runner.repairs().onUndoByParent(undo.reason(), undo.mayComplete()));
         addHandler(ReleaseChild.class, request -> runner.onReleasedByParent());
         addHandler(Forget.class, request -> runner.onForget());
         behavior().initDurableState(WorkflowState.notStarted());
@@ -229,7 +233,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * step.
      *
      * <p>The request is rejected if the workflow is at another step, or if the step's message or call is in flight and
-     * the workflow is not stuck.
+     * the workflow is not stuck. It is also rejected at a {@link #choose} or {@link #waitForAny} step that has to
+     * select one of several next steps.
      *
      * @param step the name of the current step, which skips its stuck branches if it has several, or the path of one
      *     branch, such as {@code ship/17}
@@ -485,7 +490,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * Failures are handled as for {@link #parallel}, and no further item starts after one. Call this in the constructor.
      *
      * <p>The step is refused if there are more than 1,000 items, or if a key is empty, longer than 200 characters or used
-     * twice.
+     * twice. It is also refused if it and the completed steps outside loops have more than 5,000 items in total.
      *
      * @param name identifies the step in stored workflows, so later releases must keep it
      * @param items returns the items, which the plan must keep for as long as they may be compensated
@@ -600,7 +605,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     protected <C extends Workflow<C, Q>, Q> WorkflowAction<Q> child(Class<C> type, Q plan) {
         Objects.requireNonNull(plan, "the plan of a workflow must not be null");
         OutboxTarget target = OutboxTarget.of(entity(type, id()));
-        String ownType = WireNames.nameOf(getClass());
+        String ownType = OutboxTarget.of(self()).entityName().type();
         return new WorkflowAction<>(new StepAction.StartChild(
                 target.entityName().type(),
                 depth -> target.encodeRequest(new StartChild<C, Q>(plan, ownType, id(), depth))));
@@ -715,8 +720,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         }
 
         @Override
-        public Request<W, Void> createUndoChildRequest(String reason) {
-            return new UndoChild<W, P>(reason);
+        public Request<W, Void> createUndoChildRequest(String reason, boolean mayComplete) {
+            return new UndoChild<W, P>(reason, mayComplete);
         }
 
         @Override

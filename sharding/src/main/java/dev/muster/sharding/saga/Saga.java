@@ -65,8 +65,8 @@ public final class Saga {
     private boolean shouldRunStepFunction;
 
     /** Restores a saga that has no loops, detours or branches. */
-    public Saga(List<StepPolicy> policies, SagaProgress stored) {
-        this(new StepGraph(policies), stored, FlowState.EMPTY, SagaHistory.EMPTY);
+    public Saga(StepGraph graph, SagaProgress stored) {
+        this(graph, stored, FlowState.EMPTY, SagaHistory.EMPTY);
     }
 
     /** Restores the state machine from its stored state. */
@@ -186,7 +186,8 @@ public final class Saga {
 
     /**
      * Handles a step function that returned {@code refuse(...)}. If an earlier attempt may have succeeded, this does
-     * not resolve its outcome, so the workflow is aborted but becomes stuck instead of compensating.
+     * not resolve its outcome, so the workflow is aborted but becomes stuck, unless the step can be compensated without
+     * knowing.
      */
     public void onRejectedByStepFunction(String reason, long nowMillis) {
         if (mayStepHaveSucceeded()) {
@@ -194,6 +195,7 @@ public final class Saga {
             recordFailure(
                     "an earlier attempt at [" + step + "] may have succeeded, and the step now refuses: " + reason,
                     true);
+            endFailedStepIfResolved(nowMillis);
         } else {
             onStepRejected(turn, reason, nowMillis);
         }
@@ -281,11 +283,6 @@ public final class Saga {
     public void failWithoutEffect(Cause cause, String reason, long nowMillis) {
         markFailed(cause, reason, nowMillis);
         endFailedStep(nowMillis);
-    }
-
-    /** Handles a failed call whose outcome is unknown. */
-    public void onCallFailed(int stepTurn, int failuresAtCallStart, String reason) {
-        onCallFailed(stepTurn, failuresAtCallStart, reason, false, sinceMillis);
     }
 
     /**
@@ -390,11 +387,6 @@ public final class Saga {
         }
     }
 
-    /** Aborts the workflow on request. See {@link #fail}. */
-    public void abort(String reason, long nowMillis) {
-        fail(Cause.REQUESTED, reason, nowMillis);
-    }
-
     /**
      * Fails the current step. The workflow takes the step's detour or starts compensating immediately, unless the step
      * may have taken effect; it then does so once the step's outcome is known. A completed workflow is reopened, which
@@ -407,11 +399,6 @@ public final class Saga {
         } else if (phase == SagaPhase.RUNNING) {
             endFailedStepIfResolved(nowMillis);
         }
-    }
-
-    /** Aborts the workflow on request at a step that is known to have succeeded. */
-    public void abortAfterStepSucceeded(String reason, long nowMillis) {
-        failAfterStepSucceeded(Cause.REQUESTED, reason, nowMillis);
     }
 
     /** Fails a step that is known to have succeeded, so that this step is compensated too. */
@@ -586,9 +573,17 @@ public final class Saga {
         if (fanOut == null) {
             return policy != null && policy.hasCompensation();
         }
-        boolean mayBeDeclared = policy == null || policy.hasCompensation();
         return fanOut.completed().stream()
-                .anyMatch(branch -> mayBeDeclared || !branch.childType().isEmpty());
+                .anyMatch(branch -> !branch.childType().isEmpty()
+                        || mayDeclareCompensation(policy, fanOut.keys().get(branch.index())));
+    }
+
+    /** A step or branch that this release lacks may have had a compensation, which must not be dropped silently. */
+    private static boolean mayDeclareCompensation(@Nullable StepPolicy policy, String branchKey) {
+        return policy == null
+                || policy.hasCompensation()
+                || !(policy.parallelBranches().isEmpty()
+                        || policy.parallelBranches().contains(branchKey));
     }
 
     private void compensatePreviousStep(long nowMillis) {

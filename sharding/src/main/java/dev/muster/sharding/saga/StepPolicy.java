@@ -1,11 +1,14 @@
 package dev.muster.sharding.saga;
 
+import java.util.List;
+
 /**
  * The options of one workflow step that the {@link Saga} needs for its decisions.
  *
  * @param maxAttempts how many times a call may fail before the step is given up
  * @param firstBackoffMillis the delay after the first failure, which doubles with each further one
  * @param canUndoUnknownOutcome whether the compensation may run without knowing whether the call took effect
+ * @param parallelBranches the names of the branches of a {@code parallel} step; empty for any other step
  */
 public record StepPolicy(
         String name,
@@ -13,9 +16,5 @@ public record StepPolicy(
         int maxAttempts,
         long firstBackoffMillis,
         boolean canUndoUnknownOutcome,
-        StepEdges edges) {
-    /** Creates the policy of a step in a plain sequence. */
-    public StepPolicy(String name, boolean hasCompensation, int maxAttempts, long firstBackoffMillis) {
-        this(name, hasCompensation, maxAttempts, firstBackoffMillis, false, StepEdges.NONE);
-    }
-}
+        StepEdges edges,
+        List<String> parallelBranches) {}

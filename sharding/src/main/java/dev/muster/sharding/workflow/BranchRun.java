@@ -6,6 +6,7 @@ import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
 import dev.muster.sharding.saga.StepEdges;
+import dev.muster.sharding.saga.StepGraph;
 import dev.muster.sharding.saga.StepPolicy;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +27,7 @@ final class BranchRun<P> extends StepRun<P> {
     record Owner<P>(MainRun<P> main, String step, int turn, int pass, List<String> keys) {}
 
     BranchRun(Owner<P> owner, ActiveBranch stored, StepDefinition<P, ?> definition) {
-        super(new Saga(List.of(policyOf(owner, stored, definition)), stored.progress()));
+        super(new Saga(new StepGraph(List.of(policyOf(owner, stored, definition))), stored.progress()));
         this.owner = owner;
         this.stored = stored;
         this.definition = definition;
@@ -42,7 +43,8 @@ final class BranchRun<P> extends StepRun<P> {
                 declared.maxAttempts(),
                 declared.firstBackoffMillis(),
                 declared.canUndoUnknownOutcome(),
-                StepEdges.NONE);
+                StepEdges.NONE,
+                List.of());
     }
 
     @Override
@@ -85,6 +87,11 @@ final class BranchRun<P> extends StepRun<P> {
         return !childType.isEmpty();
     }
 
+    /** Returns whether compensating this branch means undoing its child, as opposed to running its own function. */
+    boolean isCompensatedByChild() {
+        return hasChild() && !definition.hasCompensation();
+    }
+
     String childType() {
         return childType;
     }
@@ -103,7 +110,7 @@ final class BranchRun<P> extends StepRun<P> {
     }
 
     void onChildAborted() {
-        isChildAborted = true;
+        isChildAborted = isCompensatedByChild();
     }
 
     ActiveBranch toStored(long nowMillis) {

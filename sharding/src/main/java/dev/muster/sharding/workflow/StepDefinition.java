@@ -187,17 +187,28 @@ public final class StepDefinition<P, R> {
                 || !firstBackoff.equals(DEFAULT_BACKOFF);
     }
 
+    /** Returns whether the next step is unknown until a choice or a signal has selected one of several. */
+    boolean selectsSuccessor() {
+        return lacksOwnSuccessor() && choices.stream().distinct().count() > 1;
+    }
+
+    /** If a choice or a signal always selects the target, the step that is declared next is not a successor. */
+    private boolean lacksOwnSuccessor() {
+        return next == null && !choices.isEmpty() && condition == null && choices.size() >= signals.size();
+    }
+
     StepPolicy toPolicy() {
-        // If a choice or a signal always selects the target, the step that is declared next is not a successor.
-        boolean isAlwaysSelected = !choices.isEmpty() && condition == null && choices.size() >= signals.size();
-        String successor = next == null && isAlwaysSelected ? choices.get(0) : next;
+        String successor = lacksOwnSuccessor() ? choices.get(0) : next;
         return new StepPolicy(
                 name,
                 hasCompensation(),
                 maxAttempts,
                 firstBackoff.toMillis(),
                 canUndoUnknownOutcome,
-                new StepEdges(successor, choices, detours));
+                new StepEdges(successor, choices, detours),
+                branches == null
+                        ? List.of()
+                        : branches.declared().stream().map(StepDefinition::name).toList());
     }
 
     /** Runs the step function, unless {@code checksCondition} is set and the step's condition is false. */

@@ -165,12 +165,12 @@ final class Transition<P> {
         fanOut = null;
     }
 
-    /** Asks the child of a branch to compensate. */
+    /** Asks the child of a branch to compensate. It may complete instead if the branch has its own compensation. */
     void undoChild(BranchRun<P> branch) {
         sendToChild(
                 branch,
                 context.encodeOwnRequest(context.host()
-                        .createUndoChildRequest(main.saga().failure().reason())));
+                        .createUndoChildRequest(main.saga().failure().reason(), !branch.isCompensatedByChild())));
     }
 
     /** Asks the completed child of a branch for its final plan, which then arrives like the reply of any entity. */
@@ -288,7 +288,7 @@ final class Transition<P> {
         if (stored != null) {
             return new StepAction.StartBranches(stored.keys());
         }
-        if (run instanceof BranchRun<P> branch && branch.hasChild() && !step.hasCompensation()) {
+        if (run instanceof BranchRun<P> branch && branch.isCompensatedByChild()) {
             return new StepAction.UndoChild();
         }
         SagaHistory.Failure failure = main.saga().failure();

@@ -29,18 +29,18 @@ public interface WorkflowHost<W extends Workflow<W, P>, P> {
     Persisted<WorkflowState<P>> prepareErase();
 
     /**
-     * Creates the reminder request that ends a pause, a backoff or a call's time limit. {@link WorkflowRunner#onWakeup}
+     * Creates the reminder request that ends a pause, a backoff or a call's time limit. {@link StepInputs#onWakeup}
      * handles it.
      */
     Request<W, Void> createWakeupRequest(int stepTurn);
 
     /**
-     * Creates the reminder request that fires at a step's deadline. {@link WorkflowRunner#onStepDeadline} handles it.
+     * Creates the reminder request that fires at a step's deadline. {@link StepInputs#onStepDeadline} handles it.
      */
     Request<W, Void> createDeadlineRequest(int stepTurn);
 
     /**
-     * Creates the request that reports the end of a call to an external service. {@link WorkflowRunner#onCallCompleted}
+     * Creates the request that reports the end of a call to an external service. {@link StepInputs#onCallCompleted}
      * handles it.
      */
     Request<W, Void> createCallCompletedRequest(
@@ -55,7 +55,7 @@ public interface WorkflowHost<W extends Workflow<W, P>, P> {
     Request<W, Void> createChildEndedRequest(String childId, boolean isUndone, String reason);
 
     /** Creates the request with which a parent makes a running or completed child compensate. */
-    Request<W, Void> createUndoChildRequest(String reason);
+    Request<W, Void> createUndoChildRequest(String reason, boolean mayComplete);
 
     /** Creates the request with which a parent allows a child to be erased. */
     Request<W, Void> createReleaseChildRequest();

@@ -4,7 +4,6 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.UndoContext.Cause;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.behavior.StepResults.Result;
 import dev.muster.sharding.saga.AwaitedInput;
@@ -71,9 +70,7 @@ public final class WorkflowRepairs<P> {
             return reject("is not at the step [" + step + "]");
         }
         StepDefinition<P, ?> definition = transition.main().definition();
-        if (definition != null
-                && definition.kind() == WorkflowGraph.Kind.CHOICE
-                && progress.phase() == SagaPhase.RUNNING) {
+        if (definition != null && definition.selectsSuccessor() && progress.phase() == SagaPhase.RUNNING) {
             return reject("cannot skip [" + step + "], because only that step can choose the next one");
         }
         boolean isWholeStep = step.equals(progress.step());
@@ -124,7 +121,8 @@ public final class WorkflowRepairs<P> {
             inputs.failStep(cause, reason);
         }
         for (StepRun<P> run : transition.activeRuns()) {
-            if (run.progress().hasUnstoredResult() && !(run instanceof BranchRun<P> branch && branch.hasChild())) {
+            if (run.progress().hasUnstoredResult()
+                    && !(run instanceof BranchRun<P> branch && branch.isCompensatedByChild())) {
                 Result result = inputs.findPendingResult(run);
                 if (result != null && result.rejectionReason() == null) {
                     transition.keep(run, result.value());
@@ -168,16 +166,22 @@ public final class WorkflowRepairs<P> {
                 status.phase(), status.step(), status.since(), status.reason() + "; the undo is waiting for " + wait);
     }
 
-    /** Makes a running or completed child compensate. It reports to its parent when it is undone. */
-    public Effect<Void> onUndoByParent(String reason) {
+    /**
+     * Makes a running or completed child compensate. It reports to its parent when it is undone.
+     *
+     * @param mayComplete whether the child is aborted like any other workflow, which is too late once it has completed
+     */
+    public Effect<Void> onUndoByParent(String reason, boolean mayComplete) {
         ParentLink parent = saga.flow().parent();
         if (parent == null || parent.isReleased()) {
             return reject("is not a child that can be undone");
         }
-        if (progress.phase() == SagaPhase.UNDONE) {
+        if (mayComplete ? progress.isFinished() : progress.phase() == SagaPhase.UNDONE) {
             return new Effect.Done(); // Its report is on the way.
         }
-        saga.setFlow(saga.flow().withParent(parent.withUndoRequested()));
+        if (!mayComplete) {
+            saga.setFlow(saga.flow().withParent(parent.withUndoRequested()));
+        }
         abort(Cause.PARENT, reason);
         return transition.toWrite().thenDone();
     }

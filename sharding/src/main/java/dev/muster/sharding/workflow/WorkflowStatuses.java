@@ -117,7 +117,9 @@ public final class WorkflowStatuses {
         StepDefinition<?, ?> step = run.definition();
         return switch (progress.awaited()) {
             case ANSWER ->
-                run instanceof BranchRun<?> branch && branch.hasChild()
+                run instanceof BranchRun<?> branch
+                                && branch.hasChild()
+                                && (progress.phase() == SagaPhase.RUNNING || branch.isCompensatedByChild())
                         ? "the child workflow " + branch.child()
                         : "the reply to the request of " + subject;
             case CALL -> "the result of the call of " + subject;

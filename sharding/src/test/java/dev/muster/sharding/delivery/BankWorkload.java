@@ -7,6 +7,8 @@ import dev.muster.sharding.saga.AwaitedInput;
 import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.StepEdges;
+import dev.muster.sharding.saga.StepGraph;
 import dev.muster.sharding.saga.StepPolicy;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -130,8 +132,9 @@ final class BankWorkload implements DeliveryWorkload {
     }
 
     private final class Transfer {
-        private static final List<StepPolicy> RULES =
-                List.of(new StepPolicy(WITHDRAW, true, 1, 1000), new StepPolicy("deposit", false, 1, 1000));
+        private static final StepGraph RULES = new StepGraph(List.of(
+                new StepPolicy(WITHDRAW, true, 1, 1000, false, StepEdges.NONE, List.of()),
+                new StepPolicy("deposit", false, 1, 1000, false, StepEdges.NONE, List.of())));
 
         private final int home;
         private final Leg out;

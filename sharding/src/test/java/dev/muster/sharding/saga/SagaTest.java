@@ -2,6 +2,7 @@ package dev.muster.sharding.saga;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.sharding.UndoContext.Cause;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -20,8 +21,10 @@ import org.junit.jupiter.api.Test;
 class SagaTest {
     private static final int MAX_FAILURES = 3;
     /** The second step calls an external service, and the last one has no compensation. */
-    private static final List<StepPolicy> RULES =
-            List.of(new StepPolicy("a", true, 1, 1), new StepPolicy("b", true, 2, 1), new StepPolicy("c", false, 1, 1));
+    private static final StepGraph RULES = new StepGraph(List.of(
+            new StepPolicy("a", true, 1, 1, false, StepEdges.NONE, List.of()),
+            new StepPolicy("b", true, 2, 1, false, StepEdges.NONE, List.of()),
+            new StepPolicy("c", false, 1, 1, false, StepEdges.NONE, List.of())));
 
     /**
      * The state of a workflow and of its external effects.
@@ -70,7 +73,7 @@ class SagaTest {
         }
         next.add(now.after(saga -> saga.onStepDeadline(turn, "deadline", 0)));
         if (at.phase() == SagaPhase.RUNNING) {
-            next.add(now.after(saga -> saga.abort("a person", 0)));
+            next.add(now.after(saga -> saga.fail(Cause.REQUESTED, "a person", 0)));
         }
         if (at.awaited() == AwaitedInput.RETRY) {
             next.add(now.after(saga -> saga.onWakeup(turn, 0)));
@@ -93,8 +96,8 @@ class SagaTest {
         }
         if (at.awaited() == AwaitedInput.CALL) {
             next.add(now.after(saga -> saga.onWakeup(turn, 0)));
-            next.add(now.after(saga -> saga.onCallFailed(turn, at.failures(), "lost on the way there")));
-            next.add(changed.after(saga -> saga.onCallFailed(turn, at.failures(), "lost on the way back")));
+            next.add(now.after(saga -> saga.onCallFailed(turn, at.failures(), "lost on the way there", false, 0)));
+            next.add(changed.after(saga -> saga.onCallFailed(turn, at.failures(), "lost on the way back", false, 0)));
         }
         return next;
     }
@@ -145,7 +148,10 @@ class SagaTest {
 
     private static Saga saga(List<String> names, SagaProgress stored) {
         return new Saga(
-                names.stream().map(name -> new StepPolicy(name, true, 1, 1000)).toList(), stored);
+                new StepGraph(names.stream()
+                        .map(name -> new StepPolicy(name, true, 1, 1000, false, StepEdges.NONE, List.of()))
+                        .toList()),
+                stored);
     }
 
     @Test
