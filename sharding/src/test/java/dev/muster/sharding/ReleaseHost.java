@@ -53,7 +53,15 @@ final class ReleaseHost<E extends Entity<E>> {
     /** Whether all members support the outbox and reminders. */
     volatile boolean includesMessages = true;
 
+    /** Whether all members can continue workflows that are not plain sequences. */
+    volatile boolean includesWorkflowGraphs = true;
+
     private final ClusterFeatures features = new ClusterFeatures() {
+        @Override
+        public boolean supportsWorkflowGraphs() {
+            return includesWorkflowGraphs;
+        }
+
         @Override
         public boolean supportsStoredReplies() {
             return true;
