@@ -15,7 +15,6 @@ import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
 import dev.muster.sharding.workflow.StepInvoker.KeepResult;
-import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,9 +33,6 @@ import org.slf4j.Logger;
  */
 public final class StepInputs<P> {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
-
-    /** How long after its last activity a workflow whose step is missing from this release stays listed as stuck. */
-    private static final Duration MISSING_STEP_ENTRY_TTL = Duration.ofHours(2);
 
     private final WorkflowContext<P> context;
     private final Transition<P> transition;
@@ -64,7 +60,7 @@ public final class StepInputs<P> {
                     "Workflow {} is stuck: {}; deploy a release that has the step, or skip it",
                     context.name(),
                     Saga.missingStepReason(progress.step()));
-            context.runAfterCommit(this::registerMissingStep);
+            context.runAfterCommit(() -> context.registerMissingStep(transition.before()));
         } else if (progress.isStuck()) {
             context.registerAsStuck(context.status(), transition.longestBackoffMillis());
         }
@@ -82,12 +78,6 @@ public final class StepInputs<P> {
         if (needsRetry) {
             context.behavior().sideEffects().addOutput(new BehaviorOutput.Pipe(pipe -> pipe.accept(Workflow::retry)));
         }
-    }
-
-    private void registerMissingStep() {
-        context.behavior()
-                .stuckWorkflows()
-                .add(context.name(), context.status(), context.host().now(), MISSING_STEP_ENTRY_TTL);
     }
 
     /**
@@ -238,7 +228,7 @@ public final class StepInputs<P> {
     /** Postpones a reply if its step does not exist in this release. */
     void requireKnownTag(String tag) {
         if (tag.equals(main.tag()) && context.isStepMissing(main.progress())) {
-            registerMissingStep();
+            context.registerMissingStep(transition.before());
             throw new ReleaseMismatchException(
                     Saga.missingStepReason(main.progress().step()));
         }

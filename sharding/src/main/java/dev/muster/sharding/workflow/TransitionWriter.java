@@ -63,7 +63,9 @@ final class TransitionWriter<P> {
             context.runAfterCommit(() ->
                     LOG.warn("Workflow {} is stuck at step [{}]: [{}]", context.name(), next.step(), next.trouble()));
         }
-        if (next.isStuck()) {
+        if (context.isStepMissing(next)) {
+            context.runAfterCommit(() -> context.registerMissingStep(after));
+        } else if (next.isStuck()) {
             context.registerAsStuck(context.statusOf(after), transition.longestBackoffMillis());
         } else if (previous.isStuck() || context.isStepMissing(previous)) {
             context.runAfterCommit(() -> context.behavior().stuckWorkflows().remove(context.name()));

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The services and the in-memory state of one workflow instance, which its handlers and transitions share. */
 final class WorkflowContext<P> {
+    /** How long after its last activity a workflow whose step is missing from this release stays listed as stuck. */
+    private static final Duration MISSING_STEP_ENTRY_TTL = Duration.ofHours(2);
+
     private final EntityBehavior behavior;
     private final WorkflowHost<?, P> host;
     private final WorkflowDefinition<P> definition;
@@ -114,6 +117,11 @@ final class WorkflowContext<P> {
     /** Runs an action once the handler's write has committed, or when the handler returns if it writes nothing. */
     void runAfterCommit(Runnable action) {
         behavior.sideEffects().addOutput(new BehaviorOutput.Send(action));
+    }
+
+    /** Lists the workflow as stuck at once, because this release lacks the step of the given state. */
+    void registerMissingStep(WorkflowState<P> state) {
+        behavior.stuckWorkflows().add(name, statusOf(state), host.now(), MISSING_STEP_ENTRY_TTL);
     }
 
     /** Lists the workflow as stuck for long enough to outlast its next attempt, which renews the entry. */
