@@ -46,7 +46,8 @@ public final class AdminRoutes {
 
     public void addTo(Routes routes) {
         ClusterEndpoints cluster = new ClusterEndpoints(node, types);
-        EntityEndpoints entities = new EntityEndpoints(node, types);
+        AdminStoreReads reads = new AdminStoreReads(node);
+        EntityEndpoints entities = new EntityEndpoints(node, types, reads);
         MessageEndpoints messages = new MessageEndpoints(node, types);
         JournalEndpoints journal = new JournalEndpoints(node);
         routes.quick("/muster/members", jsonHandler(request -> cluster.listMembers()))
@@ -69,6 +70,18 @@ public final class AdminRoutes {
                 .post("/muster/drain", jsonHandler(cluster::drainMember))
                 .post("/muster/journal/backup", jsonHandler(request -> journal.createBackup()));
         addConsumerRoutes(routes);
+        addWorkflowRoutes(routes, reads);
+    }
+
+    private void addWorkflowRoutes(Routes routes, AdminStoreReads reads) {
+        WorkflowEndpoints workflows = new WorkflowEndpoints(node, types, reads);
+        routes.withToken()
+                .get("/muster/workflows", jsonHandler(workflows::list))
+                .get("/muster/workflows/show", jsonHandler(workflows::show))
+                .get("/muster/workflows/graph", jsonHandler(workflows::graph))
+                .post("/muster/workflows/retry", jsonHandler(workflows::retry))
+                .post("/muster/workflows/skip", jsonHandler(workflows::skip))
+                .post("/muster/workflows/undo", jsonHandler(workflows::undo));
     }
 
     private void addConsumerRoutes(Routes routes) {

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,11 +36,14 @@ final class ClusterEndpoints {
      *
      * @param healthy whether every member is reachable, and every member that supports admin queries has reported that
      *     it is ready
+     * @param needsAttention whether a member reports a stuck workflow, a stalled consumer or an overdue message. This
+     *     does not affect {@code healthy}, on which rolling restarts wait
      */
     record ClusterStatus(
             String cluster,
             String node,
             boolean healthy,
+            boolean needsAttention,
             List<String> unreachable,
             List<JsonNode> rows,
             List<MissingMember> missing) {}
@@ -88,9 +92,15 @@ final class ClusterEndpoints {
                 node.settings().clusterName(),
                 node.self().node().address(),
                 isHealthy,
+                queryResult.rows().stream().anyMatch(ClusterEndpoints::needsAttention),
                 unreachable,
                 queryResult.rows(),
                 queryResult.missing());
+    }
+
+    private static boolean needsAttention(JsonNode statusRow) {
+        return Stream.of("stuckWorkflows", "stalledConsumerShares", "overdueMessages")
+                .anyMatch(count -> statusRow.path(count).asLong() > 0);
     }
 
     MemberList listMembers() {

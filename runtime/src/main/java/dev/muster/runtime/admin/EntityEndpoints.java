@@ -6,22 +6,17 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.runtime.Node;
-import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.store.StoreReaders;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.bridge.StoredEntityInspector;
 import dev.muster.sharding.bridge.StoredEntityInspectors;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.jspecify.annotations.Nullable;
 
@@ -45,18 +40,9 @@ final class EntityEndpoints {
     private static final int DEFAULT_SINCE_SECONDS = 300;
     private static final int MAX_SINCE_SECONDS = 999_999_999;
 
-    /** Keeps admin reads from starving entity recovery, which uses the same store. */
-    private static final int MAX_CONCURRENT_READS = 4;
-
-    /**
-     * Longer than a permit is held by a request that follows events on Cassandra and waits for the next second to
-     * complete.
-     */
-    private static final Duration READ_PERMIT_TIMEOUT = Duration.ofMillis(1500);
-
     private final Node node;
     private final List<EntityType<?>> types;
-    private final Semaphore readPermits = new Semaphore(MAX_CONCURRENT_READS, true);
+    private final AdminStoreReads reads;
 
     /**
      * One stored event, or a gap that deleted events have left.
@@ -102,8 +88,9 @@ final class EntityEndpoints {
      */
     record IdPage(String type, List<String> ids, @Nullable String next) {}
 
-    EntityEndpoints(Node node, List<EntityType<?>> types) {
+    EntityEndpoints(Node node, List<EntityType<?>> types, AdminStoreReads reads) {
         this.node = node;
+        this.reads = reads;
         this.types = types;
     }
 
@@ -113,7 +100,7 @@ final class EntityEndpoints {
         int count = QueryParameters.intOrDefault(request, "events", DEFAULT_EVENT_COUNT, MAX_EVENT_COUNT);
         StoredEntityInspector type = StoredEntityInspectors.of(node.system()).forType(name);
         type.requirePersistent();
-        Optional<? extends Record> found = withStoreReader(store -> type.isEventSourced()
+        Optional<? extends Record> found = reads.withReader(store -> type.isEventSourced()
                 ? readEventSourcedState(store, name, id, count)
                 : readDurableState(store, name, id));
         return found.orElseThrow(
@@ -201,7 +188,7 @@ final class EntityEndpoints {
                 StoreReaders.idSourceOf(StoredEntityInspectors.of(node.system()).forType(name));
         int limit = QueryParameters.intOrDefault(
                 request, "limit", StoreReader.MAX_IDS_PER_PAGE, 1, StoreReader.MAX_IDS_PER_PAGE);
-        StoreReader.IdPage page = withStoreReader(store -> store.listIds(name, source, request.query("after"), limit));
+        StoreReader.IdPage page = reads.withReader(store -> store.listIds(name, source, request.query("after"), limit));
         return new IdPage(name, page.ids(), page.next().orElse(null));
     }
 
@@ -216,7 +203,7 @@ final class EntityEndpoints {
                         QueryParameters.intOrDefault(request, "seconds", DEFAULT_SINCE_SECONDS, MAX_SINCE_SECONDS));
         Optional<EventOffset> after = request.query("after").map(EventOffset::new);
         return toEventPage(
-                type, withStoreReader(store -> store.readEvents(name, after.orElseGet(() -> store.offsetAt(since)))));
+                type, reads.withReader(store -> store.readEvents(name, after.orElseGet(() -> store.offsetAt(since)))));
     }
 
     private static EventPage toEventPage(StoredEntityInspector type, StoreReader.EventPage eventPage) {
@@ -238,32 +225,5 @@ final class EntityEndpoints {
             }
         }
         return new EventPage(events, eventPage.next().text(), eventPage.hasMore());
-    }
-
-    private <T> T withStoreReader(Function<StoreReader, T> task) {
-        if (!tryAcquireReadPermit()) {
-            throw new AdminRequestException(
-                    503, "this node is already reading the store for " + MAX_CONCURRENT_READS + " requests; try again");
-        }
-        try (StoreReader store = openReader()) {
-            return task.apply(store);
-        } catch (IllegalStateException failed) {
-            throw new AdminRequestException(503, String.valueOf(failed.getMessage()));
-        } finally {
-            readPermits.release();
-        }
-    }
-
-    private boolean tryAcquireReadPermit() {
-        try {
-            return readPermits.tryAcquire(READ_PERMIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
-    }
-
-    private StoreReader openReader() {
-        return NodeStore.open(node.system()).openReader();
     }
 }

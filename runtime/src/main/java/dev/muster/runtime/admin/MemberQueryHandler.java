@@ -6,11 +6,14 @@ import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DecisionHistory;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.consumer.ConsumerAdmin;
 import dev.muster.runtime.coordination.OpenClaim;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.bridge.OverdueMessages;
+import dev.muster.sharding.placement.ShardId;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
@@ -18,6 +21,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Produces this member's rows for an admin query from any member. The query names, their arguments and the component
@@ -44,7 +49,10 @@ final class MemberQueryHandler {
             long upSeconds,
             long leaseMillis,
             int shards,
-            long entities) {}
+            long entities,
+            long stuckWorkflows,
+            int stalledConsumerShares,
+            int overdueMessages) {}
 
     record HotEntityRow(String type, String id, double perSecond, double uncertainty) {}
 
@@ -116,7 +124,30 @@ final class MemberQueryHandler {
                 sharding.localShards().values().stream()
                         .mapToInt(Integer::intValue)
                         .sum(),
-                sharding.counters().entities());
+                sharding.counters().entities(),
+                types.stream().mapToLong(this::countStuckWorkflows).sum(),
+                ConsumerAdmin.of(node).localStalledShares().size(),
+                OverdueMessages.of(node.system())
+                        .list(OverdueMessages.DEFAULT_MIN_AGE)
+                        .size());
+    }
+
+    /**
+     * Counts only workflows in this node's shards. The entry of one that has moved stays here until it expires, even if
+     * the workflow has been repaired in the meantime.
+     */
+    private long countStuckWorkflows(EntityType<?> type) {
+        List<StuckWorkflowRow> stuck = listStuckWorkflows(List.of(type));
+        if (stuck.isEmpty()) {
+            return 0;
+        }
+        Set<Integer> hosted = AdminViews.hostedShardRows(sharding, type).stream()
+                .map(AdminViews.ShardRow::shard)
+                .collect(Collectors.toSet());
+        int shardCount = node.settings().hosting().shards();
+        return stuck.stream()
+                .filter(row -> hosted.contains(ShardId.of(row.id(), shardCount).number()))
+                .count();
     }
 
     private List<AdminViews.ShardRow> listShards(List<EntityType<?>> selectedTypes, JsonNode query) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.ctl.Terminal.Column;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -19,7 +20,10 @@ final class ClusterCommands {
 
     private ClusterCommands() {}
 
-    @Command(name = "status", description = "Shows whether every member is up and ready. Exits with 1 if not.")
+    @Command(
+            name = "status",
+            description = "Shows whether every member is up and ready, and exits with 1 if not. Also reports stuck "
+                    + "workflows, stalled consumers and overdue messages.")
     static final class StatusCommand extends Subcommand {
         private static final List<Column> COLUMNS = List.of(
                 MEMBER,
@@ -34,17 +38,67 @@ final class ClusterCommands {
                 Column.of("MUSTER", "version"),
                 new Column("FAILING", StatusCommand::formatFailingChecks));
 
+        private static final List<Problem> PROBLEMS = List.of(
+                new Problem("stuckWorkflows", "workflow is stuck", "workflows are stuck", "workflows --stuck"),
+                new Problem(
+                        "stalledConsumerShares",
+                        "consumer share is stalled",
+                        "consumer shares are stalled",
+                        "consumers"),
+                new Problem(
+                        "overdueMessages",
+                        "message or reminder is overdue",
+                        "messages or reminders are overdue",
+                        "messages"));
+
+        @Option(
+                names = "--strict",
+                description =
+                        "Also exits with 1 if a workflow is stuck, a consumer is stalled or a message is overdue.")
+        private boolean isStrict;
+
+        /** A count in each member's row, and the command that shows the details. */
+        private record Problem(String field, String singular, String plural, String command) {
+            Optional<String> describe(JsonNode rows) {
+                long count = rows.valueStream()
+                        .mapToLong(row -> row.path(field).asLong())
+                        .sum();
+                return count == 0
+                        ? Optional.empty()
+                        : Optional.of(count + " " + (count == 1 ? singular : plural) + "; run: muster ctl " + command);
+            }
+        }
+
         @Override
         CtlExitCode run(Ctl ctl) {
             JsonNode status = ctl.send(CtlRequest.get("status"), "healthy");
+            JsonNode rows = status.path("rows");
+            List<String> problems = PROBLEMS.stream()
+                    .flatMap(problem -> problem.describe(rows).stream())
+                    .toList();
             CtlExitCode exitCode = ctl.printResult(status, () -> {
-                ctl.terminal().printLine(formatHeadline(status));
-                ctl.terminal().printTable(status.path("rows"), COLUMNS);
+                ctl.terminal().printLine(formatHeadline(status, !problems.isEmpty()));
+                ctl.terminal().printTable(rows, COLUMNS);
+                if (!problems.isEmpty()) {
+                    ctl.terminal().printLine("");
+                    problems.forEach(ctl.terminal()::printLine);
+                }
             });
-            return status.path("healthy").asBoolean() ? exitCode : CtlExitCode.FAILURE;
+            List<JsonNode> uncounted =
+                    rows.valueStream().filter(row -> !row.has("stuckWorkflows")).toList();
+            uncounted.forEach(
+                    row -> ctl.terminal()
+                            .warn(
+                                    row.path("member").asText()
+                                            + " runs a release that does not count stuck workflows, stalled consumers or overdue messages"));
+            if (!status.path("healthy").asBoolean() || (isStrict && !problems.isEmpty())) {
+                return CtlExitCode.FAILURE;
+            }
+            return isStrict && !uncounted.isEmpty() ? CtlExitCode.INCOMPLETE : exitCode;
         }
 
-        private static String formatHeadline(JsonNode status) {
+        private static String formatHeadline(JsonNode status, boolean needsAttention) {
+            String healthy = needsAttention ? " is healthy but NEEDS ATTENTION: " : " is healthy: ";
             JsonNode rows = status.path("rows");
             long readyCount = rows.valueStream()
                     .filter(row -> row.path("ready").asBoolean())
@@ -54,7 +108,7 @@ final class ClusterCommands {
                     .map(member -> "; " + member.asText() + " is unreachable")
                     .collect(Collectors.joining());
             return status.path("cluster").asText()
-                    + (status.path("healthy").asBoolean() ? " is healthy: " : " is NOT healthy: ") + readyCount + " of "
+                    + (status.path("healthy").asBoolean() ? healthy : " is NOT healthy: ") + readyCount + " of "
                     + (rows.size() + status.path("missing").size())
                     + (status.path("missing").isEmpty() ? " members are ready" : " members report that they are ready")
                     + unreachable;

@@ -41,7 +41,7 @@ import picocli.CommandLine.ScopeType;
             EventsCommand.class,
             ConsumersCommand.class,
             EntityCommands.LocksCommand.class,
-            EntityCommands.WorkflowsCommand.class,
+            WorkflowsCommand.class,
             MessagesCommand.class,
             JournalCommandGroup.class,
             ClusterCommands.LogLevelCommand.class,
@@ -132,7 +132,9 @@ public final class Ctl {
             terminal.warn("an argument contains characters that the current locale cannot decode; set LC_ALL=C.UTF-8");
             return CtlExitCode.USAGE_ERROR.code();
         }
-        int code = new CommandLine(new Ctl(environment, terminal))
+        CommandLine commandLine = new CommandLine(new Ctl(environment, terminal));
+        WorkflowsCommand.removeSubcommandsIfStuck(commandLine, arguments);
+        int code = commandLine
                 .registerConverter(Duration.class, CtlDurations::parse)
                 .setExpandAtFiles(false) // An entity id may begin with @.
                 .setColorScheme(Help.defaultColorScheme(Help.Ansi.OFF))

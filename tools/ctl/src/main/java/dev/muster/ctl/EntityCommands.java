@@ -120,32 +120,4 @@ final class EntityCommands {
                     Column.of("WAITS-FOR", "waitsFor"));
         }
     }
-
-    @Command(name = "workflows", description = "With --stuck, lists stuck workflows. Exits with 1 if there are any.")
-    static final class WorkflowsCommand extends Subcommand {
-        @Option(
-                names = "--stuck",
-                required = true,
-                description = "Lists the stuck workflows. Required; the ids command lists all workflows of a type.")
-        @SuppressWarnings("UnusedVariable") // Only declared so that picocli requires the option.
-        private boolean isStuck;
-
-        @Parameters(arity = "0..1", paramLabel = "TYPE", description = "The workflow type. Default: all types.")
-        private @Nullable String type;
-
-        @Override
-        CtlExitCode run(Ctl ctl) {
-            JsonNode stuck = ctl.send(CtlRequest.getWithToken("workflows/stuck").withParameter("type", type), "rows");
-            CtlExitCode exitCode = ctl.printResult(
-                    stuck,
-                    "no workflow is stuck",
-                    TYPE,
-                    ID,
-                    ClusterCommands.MEMBER,
-                    Column.of("STEP", "step"),
-                    Column.of("SINCE", "since"),
-                    Column.of("REASON", "reason"));
-            return stuck.path("rows").isEmpty() ? exitCode : CtlExitCode.FAILURE;
-        }
-    }
 }

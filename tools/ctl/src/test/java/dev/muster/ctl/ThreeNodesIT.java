@@ -60,7 +60,7 @@ class ThreeNodesIT {
     void each_command_responds_while_one_of_three_nodes_is_paused(Cluster cluster) {
         fill(cluster);
         String thirdsPages = third.call(node -> node.webAddress().toString());
-        expect("status", 0, "test is healthy: 3 of 3 members are ready");
+        expect("status", 0, "test is healthy but NEEDS ATTENTION: 3 of 3 members are ready");
         expect("locks --json", 0, run -> assertThat(run.column("name")).containsExactly("of-n2", "of-n3", "of-n3"));
         expect("hot Bell --limit 2 --json", 0, hasRowsOf(second, third));
         expect("workflows --stuck", 1, "no address for n2", "no address for n3");
@@ -119,7 +119,7 @@ class ThreeNodesIT {
     }
 
     private void whenOneHasEnded() {
-        expect("status", 0, "test is healthy: 2 of 2 members are ready");
+        expect("status", 0, "test is healthy but NEEDS ATTENTION: 2 of 2 members are ready");
         expect(
                 "members --json",
                 0,
