@@ -94,7 +94,7 @@ public final class AdminRoutes {
                 .post("/muster/consumers/skip", jsonHandler(consumers::skip));
     }
 
-    private Handler jsonHandler(Function<WebRequest, Record> endpoint) {
+    Handler jsonHandler(Function<WebRequest, Record> endpoint) {
         return request -> {
             if (node.system().whenTerminated().isCompleted()) {
                 return WebResponse.problem(503, "this node has stopped");

@@ -1,0 +1,54 @@
+package dev.muster.runtime.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.web.Handler;
+import dev.muster.runtime.web.WebRequest;
+import dev.muster.sharding.EntityType;
+import java.util.List;
+import java.util.Map;
+
+/** Gives the console the responses of read-only admin routes. They contain user data. Calls block. */
+public final class AdminReports {
+    private static final WebRequest UNFILTERED = new WebRequest("GET", "/", Map.of(), Map.of(), "");
+
+    private final ClusterEndpoints cluster;
+    private final ConsumerEndpoints consumers;
+    private final MessageEndpoints messages;
+    private final WorkflowEndpoints workflows;
+    private final AdminRoutes routes;
+
+    /** Creates the reports. The node need not have joined yet. */
+    public AdminReports(Node node, List<EntityType<?>> types) {
+        this.cluster = new ClusterEndpoints(node, types);
+        this.consumers = new ConsumerEndpoints(node);
+        this.messages = new MessageEndpoints(node, types);
+        this.workflows = new WorkflowEndpoints(node, types, new AdminStoreReads(node));
+        this.routes = new AdminRoutes(node, types);
+    }
+
+    /** Returns the response of {@code /muster/workflows/stuck}. */
+    public JsonNode queryStuckWorkflows() {
+        return AdminJson.toTree(cluster.queryStuckWorkflows(UNFILTERED));
+    }
+
+    /** Returns the response of {@code /muster/consumers}. */
+    public JsonNode queryConsumers() {
+        return AdminJson.toTree(consumers.listConsumers(UNFILTERED));
+    }
+
+    /** Returns the response of {@code /muster/messages}. */
+    public JsonNode queryOverdueMessages() {
+        return AdminJson.toTree(messages.queryOverdue(UNFILTERED));
+    }
+
+    /** Returns the response of {@code /muster/workflows/graph}. */
+    public JsonNode describeGraph(String type) {
+        return AdminJson.toTree(workflows.graph(new WebRequest("GET", "/", Map.of(), Map.of("type", type), "")));
+    }
+
+    /** Returns the handler of {@code /muster/workflows/show}. Its route must require the token. */
+    public Handler workflowHandler() {
+        return routes.jsonHandler(workflows::show);
+    }
+}
