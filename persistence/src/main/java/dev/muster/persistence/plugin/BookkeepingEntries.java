@@ -27,12 +27,13 @@ public final class BookkeepingEntries {
     private BookkeepingEntries() {}
 
     /**
-     * Returns whether the events of a persistence id can be read by entity type. Those of Muster's wake-up schedules
-     * and lists of remembered entities never are, so a store need not index them.
+     * Returns whether the events of a persistence id can be read by entity type. Those of Muster's wake-up schedules,
+     * patch logs and lists of remembered entities never are, so a store need not index them.
      */
     public static boolean isReadByType(String persistenceId) {
         return persistenceId.indexOf('|') > 0
                 && !persistenceId.startsWith("$agenda|")
+                && !persistenceId.startsWith("$patches|")
                 && !persistenceId.startsWith("$roster|");
     }
 

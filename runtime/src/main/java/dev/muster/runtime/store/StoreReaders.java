@@ -3,7 +3,9 @@ package dev.muster.runtime.store;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.sharding.bridge.StoredEntityInspector;
 import dev.muster.sharding.startup.StoreView;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.persistence.PersistentRepr;
@@ -29,6 +31,30 @@ public final class StoreReaders {
     public static StoreReader.IdSource idSourceOf(StoredEntityInspector type) {
         type.requirePersistent();
         return type.isEventSourced() ? StoreReader.IdSource.JOURNALS : StoreReader.IdSource.STATES;
+    }
+
+    /**
+     * Reads a durable state including the patches that follow its record. The revision and the time are those of the
+     * record.
+     */
+    public static Optional<StoreReader.StoredState> readCurrentState(StoreReader reader, String persistenceId) {
+        AtomicReference<Optional<StoreReader.StoredState>> lastRead = new AtomicReference<>(Optional.empty());
+        Optional<Object> current = StoredEntityInspector.readCurrentState(
+                persistenceId,
+                () -> {
+                    Optional<StoreReader.StoredState> record = reader.readState(persistenceId);
+                    lastRead.set(record);
+                    return record.map(StoreReader.StoredState::value);
+                },
+                logId -> (fromSequenceNr, consumer) -> {
+                    long highest = reader.readHighestSequenceNr(logId);
+                    if (highest >= fromSequenceNr) {
+                        reader.replay(logId, fromSequenceNr, highest, consumer);
+                    }
+                    return highest;
+                });
+        return current.flatMap(value -> Objects.requireNonNull(lastRead.get())
+                .map(record -> new StoreReader.StoredState(record.revision(), record.storedAt(), value)));
     }
 
     private record ReaderBackedView(StoreReader reader) implements StoreView {

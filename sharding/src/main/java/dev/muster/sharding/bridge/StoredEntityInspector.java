@@ -6,6 +6,7 @@ import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.entity.EntityTypeContext;
+import dev.muster.sharding.storage.PatchedState;
 import dev.muster.sharding.storage.StateRebuilder;
 import dev.muster.sharding.storage.StoredEvent;
 import dev.muster.sharding.storage.StoredState;
@@ -13,6 +14,7 @@ import dev.muster.sharding.storage.TypeStorage;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
@@ -84,6 +86,19 @@ public final class StoredEntityInspector {
                 ? Optional.of(toJsonUpcastIfPossible(
                         event.event(), encoded -> protocol.encodeEvent(protocol.decodeEvent(encoded))))
                 : Optional.empty();
+    }
+
+    /**
+     * Returns the committed value of a durable entity. During a large fan-out, the record of a workflow is only a
+     * checkpoint: its phase, step and stuck flag are current, but the rest needs the patches that follow it.
+     *
+     * @param records reads the entity's record from the durable state store
+     * @param journals returns the journal of a persistence id
+     * @throws IllegalStateException if patches are missing or damaged
+     */
+    public static Optional<Object> readCurrentState(
+            String persistenceId, Supplier<Optional<Object>> records, Function<String, EventSource> journals) {
+        return PatchedState.read(records, journals.apply(PatchedState.logIdOf(persistenceId))::replay);
     }
 
     /**

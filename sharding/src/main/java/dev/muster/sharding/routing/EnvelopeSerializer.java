@@ -13,6 +13,7 @@ import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.WireFields;
 import dev.muster.sharding.storage.StoredDeliveryState;
 import dev.muster.sharding.storage.StoredEvent;
+import dev.muster.sharding.storage.StoredPatch;
 import dev.muster.sharding.storage.StoredState;
 import dev.muster.sharding.transport.StreamBatch;
 import dev.muster.sharding.transport.StreamCredit;
@@ -56,6 +57,10 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             return "E";
         } else if (message instanceof StoredDeliveryState stored) {
             return stored.part().entries().isEmpty() ? "K" : "M";
+        } else if (message instanceof StoredPatch) {
+            return "SP";
+        } else if (message instanceof StoredState stored && stored.checkpoint() != null) {
+            return "SC";
         } else if (message instanceof StoredState stored) {
             return stored.deliveryState().isEmpty()
                     ? "S"
@@ -84,8 +89,9 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             out.writeString(stored.entityType());
             WireFields.write(stored.event(), out);
         } else if (message instanceof StoredState stored) {
-            WireFields.write(stored.state(), out);
-            writeDeliveryState(stored.deliveryState(), out);
+            writeState(stored, out);
+        } else if (message instanceof StoredPatch patch) {
+            patch.write(out);
         } else if (message instanceof StoredDeliveryState stored) {
             writeDeliveryState(stored.part(), out);
         } else if (message instanceof RememberedEntities remembered) {
@@ -105,6 +111,17 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
                     "not an envelope: " + message.getClass().getName());
         }
         return out.toBytes();
+    }
+
+    private static void writeState(StoredState stored, FrameWriter out) {
+        WireFields.write(stored.state(), out);
+        StoredState.Checkpoint checkpoint = stored.checkpoint();
+        if (checkpoint == null) {
+            writeDeliveryState(stored.deliveryState(), out);
+        } else {
+            DeliveryRecordCodec.writeWithEntries(stored.deliveryState(), out);
+            out.writeVarint(checkpoint.sequenceNr()).writeVarint(checkpoint.isFinal() ? 1 : 0);
+        }
     }
 
     private static void writeDeliveryState(DeliveryRecord ledger, FrameWriter out) {
@@ -136,6 +153,8 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             case "S" -> new StoredState(WireFields.readEncoded(in));
             case "T" -> new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readRepliesOnly(in));
             case "U" -> new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readWithEntries(in));
+            case "SC" -> new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readWithEntries(in), new StoredState.Checkpoint(in.readVarint(), in.readVarintAtMost(1) == 1));
+            case "SP" -> StoredPatch.read(in);
             case "K" -> new StoredDeliveryState(DeliveryRecordCodec.readRepliesOnly(in));
             case "M" -> new StoredDeliveryState(DeliveryRecordCodec.readWithEntries(in));
             case "L" ->

@@ -4,6 +4,7 @@ import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.routing.EnvelopeSerializer;
+import dev.muster.sharding.storage.PatchedState;
 import dev.muster.sharding.storage.StoredEvent;
 import dev.muster.sharding.storage.StoredState;
 import java.util.ArrayList;
@@ -46,7 +47,16 @@ public final class SimulatedStore {
 
     /** Returns the data of a persistence id, without latency or faults. */
     public StoredData dataOf(String persistenceId) {
-        return byPersistenceId.computeIfAbsent(persistenceId, id -> new StoredData(serializer));
+        StoredData data = byPersistenceId.computeIfAbsent(persistenceId, id -> new StoredData(serializer));
+        if (isPatchLog(persistenceId)) {
+            dataOf(PatchedState.ownerIdOf(persistenceId)).setPatchLog(data);
+        }
+        return data;
+    }
+
+    /** Returns the serialized size of everything that has been written since the store was created or cleared. */
+    public long bytesWritten() {
+        return byPersistenceId.values().stream().mapToLong(StoredData::bytesWritten).sum();
     }
 
     /** Returns the data of all entities of a type by persistence id, without latency or faults. */
@@ -71,14 +81,16 @@ public final class SimulatedStore {
                         ++lastOrdinal, entry.sequenceNr(), cluster.scheduler().now(), entry.payload()));
                 traceCommit(persistenceId, entry.payload());
             }
-            journalListeners.forEach(listener -> listener.accept(persistenceId));
+            if (!isPatchLog(persistenceId)) {
+ journalListeners.forEach(listener -> listener.accept(persistenceId));
+}
             return true;
         });
     }
 
     CompletableFuture<Boolean> deleteJournalTo(String persistenceId, long sequenceNr) {
         return start(Access.COMMIT, persistenceId, data -> {
-            if (sequenceNr > data.highestSequenceNr()) {
+            if (sequenceNr > data.highestSequenceNr() && !isPatchLog(persistenceId)) {
                 cluster.trace().addNote(participantOf(persistenceId), () -> "is erased");
             }
             data.deleteJournalTo(sequenceNr);
@@ -89,7 +101,7 @@ public final class SimulatedStore {
     /** Replaces a durable state, or erases it if {@code value} is null. */
     CompletableFuture<Boolean> writeState(String persistenceId, long revision, @Nullable Object value) {
         return start(Access.COMMIT, persistenceId, data -> {
-            Object before = data.state().orElse(null);
+            Object before = data.stateRecord().orElse(null);
             data.writeState(revision, value);
             if (value == null) {
                 cluster.trace().addNote(participantOf(persistenceId), () -> "is erased");
@@ -178,7 +190,13 @@ public final class SimulatedStore {
         return persistenceId.startsWith("$agenda|") || persistenceId.startsWith("$roster|");
     }
 
-    static EntityName entityOf(String persistenceId) {
+    private static boolean isPatchLog(String persistenceId) {
+        return !PatchedState.ownerIdOf(persistenceId).equals(persistenceId);
+    }
+
+    /** Returns the entity that a persistence id, or the id of a patch log, belongs to. */
+    static EntityName entityOf(String id) {
+        String persistenceId = PatchedState.ownerIdOf(id);
         int separator = persistenceId.indexOf('|');
         return new EntityName(persistenceId.substring(0, separator), persistenceId.substring(separator + 1));
     }

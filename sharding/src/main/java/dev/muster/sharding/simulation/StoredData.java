@@ -1,6 +1,7 @@
 package dev.muster.sharding.simulation;
 
 import dev.muster.sharding.routing.EnvelopeSerializer;
+import dev.muster.sharding.storage.PatchedState;
 import dev.muster.sharding.storage.StoredDeliveryState;
 import java.io.NotSerializableException;
 import java.time.Instant;
@@ -11,6 +12,9 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 import org.apache.pekko.persistence.SnapshotSelectionCriteria;
@@ -32,6 +36,8 @@ public final class StoredData {
     private @Nullable Object state;
     private long revision;
     private long changeCount;
+    private long bytesWritten;
+    private @Nullable StoredData patchLog;
 
     /**
      * An entry of the journal.
@@ -92,7 +98,9 @@ public final class StoredData {
 
     private Object roundTrip(Object value) {
         try {
-            return serializer.fromBinary(serializer.toBinary(value), serializer.manifest(value));
+            byte[] bytes = serializer.toBinary(value);
+            bytesWritten += bytes.length;
+            return serializer.fromBinary(bytes, serializer.manifest(value));
         } catch (NotSerializableException unreadable) {
             throw new AssertionError(
                     "a stored " + value.getClass().getSimpleName() + " cannot be read back", unreadable);
@@ -117,8 +125,29 @@ public final class StoredData {
         return highestSequenceNr;
     }
 
+    /** Returns the committed durable state, which includes the patches that follow its record. */
     public Optional<Object> state() {
+        StoredData log = patchLog;
+        return log == null ? stateRecord() : PatchedState.read(this::stateRecord, log::replay);
+    }
+
+    /** Returns the record in the durable state store, which may be only a checkpoint. */
+    public Optional<Object> stateRecord() {
         return Optional.ofNullable(state);
+    }
+
+    void setPatchLog(StoredData log) {
+        patchLog = log;
+    }
+
+    private long replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
+        journal.tailMap(fromSequenceNr, true).forEach((number, entry) -> consumer.accept(PersistentRepr.apply(entry.payload(), number, "", "", false, ActorRef.noSender(), "")));
+        return highestSequenceNr;
+    }
+
+    /** Returns the serialized size of all journal entries, snapshots and states that were ever written. */
+    long bytesWritten() {
+        return bytesWritten;
     }
 
     public long revision() {
@@ -129,8 +158,8 @@ public final class StoredData {
         return history;
     }
 
-    /** Returns a number that grows with each change to the journal or the durable state. */
-    long changeCount() {
-        return changeCount;
+    /** Returns a number that grows with each change to the journal or the durable state, including a patch. */
+    public long changeCount() {
+        return changeCount + (patchLog == null ? 0 : patchLog.changeCount);
     }
 }

@@ -37,7 +37,7 @@ public final class StoredEntity {
         int prefixLength =
                 TypeStorage.persistenceIdOf(typeContext.typeName(), "").length();
         return store.dataOfType(typeContext.typeName()).entrySet().stream()
-                .filter(entry -> entry.getValue().state().isPresent()
+                .filter(entry -> entry.getValue().stateRecord().isPresent()
                         || !entry.getValue().history().isEmpty())
                 .map(entry -> entry.getKey().substring(prefixLength))
                 .toList();
@@ -79,7 +79,7 @@ public final class StoredEntity {
 
     /** Describes a workflow's call for the trace. The state that is stored now shows whether it is a compensation. */
     Supplier<String> describeCall(String step) {
-        Object current = data.state().orElse(null);
+        Object current = data.stateRecord().orElse(null);
         return () -> {
             boolean isCompensation = current instanceof StoredState stored
                     && typeContext.protocol().decodeState(stored.state()) instanceof WorkflowState<?> workflow

@@ -8,6 +8,7 @@ import dev.muster.sharding.entity.RememberedEntities;
 import dev.muster.sharding.entity.RememberedEntitiesActor;
 import dev.muster.sharding.schema.EntitySchema;
 import dev.muster.sharding.storage.DeliveryStateReader;
+import dev.muster.sharding.storage.PatchedState;
 import dev.muster.sharding.storage.StoredState;
 import dev.muster.sharding.storage.TypeStorage;
 import java.time.Duration;
@@ -117,7 +118,7 @@ final class StoreScanner {
 
     /** Returns the stored state of a durable entity or a workflow; empty if there is none. */
     Optional<StoredState> readState(String persistenceId) {
-        return readWithRetries(view -> view.readState(persistenceId)).map(StoredState.class::cast);
+        return readWithRetries(view -> PatchedState.read(() -> view.readState(persistenceId), (fromSequenceNr, consumer) -> replay(view, PatchedState.logIdOf(persistenceId), fromSequenceNr, consumer))).map(StoredState.class::cast);
     }
 
     /** Returns whether any event was ever stored under a persistence id. */

@@ -4,6 +4,9 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.PreservedComponents;
 import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.journal.EntityJournals;
+import dev.muster.sharding.storage.StoredPatch.FollowUp;
+import dev.muster.sharding.storage.StoredState.Checkpoint;
 import dev.muster.sharding.threads.Platform;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores an entity's whole state in Pekko's durable state store. Each write carries the previous revision plus one, so
- * the store rejects it if another writer came in between.
+ * the store rejects it if another writer came in between. A workflow with a large fan-out writes through a
+ * {@link PatchLog} instead.
  */
 final class StateStorage implements EntityStorage {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
@@ -27,14 +31,20 @@ final class StateStorage implements EntityStorage {
     private final DurableStateUpdateStore<Object> store;
     private final Platform platform;
     private final String persistenceId;
+    private final Supplier<EntityJournals> journals;
     private long revision;
+    /** The state of the last write or of the recovery. */
+    private @Nullable Object lastState;
+    /** The most recent patch log, which may have ended. */
+    private @Nullable PatchLog patchLog;
     /**
      * The fields of the recovered state that only another release knows. They are copied into every state that this
      * node stores during a rollout.
      */
     private PreservedComponents keptComponents = PreservedComponents.NONE;
 
-    StateStorage(Client entity, TypeStorage type, DurableStateUpdateStore<Object> store, Platform platform) {
+    StateStorage(Client entity, TypeStorage type, DurableStateUpdateStore<Object> store, Supplier<EntityJournals> journals, Platform platform) {
+        this.journals = journals;
         this.platform = platform;
         this.entity = entity;
         this.type = type;
@@ -50,7 +60,7 @@ final class StateStorage implements EntityStorage {
     @Override
     public void recover(Instance instance) {
         reportWhenComplete(withTimeout(store.getObject(persistenceId), READ_TIMEOUT)
-                .thenAccept(stored -> restore(instance, stored)));
+                .thenCompose(stored -> recoverFrom(instance, stored)));
     }
 
     @Override
@@ -58,23 +68,80 @@ final class StateStorage implements EntityStorage {
         EncodedValue encoded = type.rollout().encodeState(type.protocol(), state);
         StoredState stored = new StoredState(
                 type.rollout().isInProgress() ? keptComponents.mergeInto(encoded) : encoded, deliveryState.get());
-        return new EncodedWrite(stored.state().cbor().size(), () -> {
-            revision++;
-            reportWhenComplete(withTimeout(store.upsertObject(persistenceId, revision, stored, ""), WRITE_TIMEOUT));
-        });
+        return new EncodedWrite(stored.state().cbor().size(), () -> reportWhenComplete(write(state, stored)));
     }
 
     /**
      * The store keeps the revision after a deletion, so a former owner cannot bring the entity back with a late write.
+     * A patch log is ended first, so that no patch outlives the record.
      */
     @Override
     public void erase() {
+        PatchLog log = activeLog();
+        reportWhenComplete(log == null ? deleteRecord() : log.end().thenComposeAsync(ended -> deleteRecord(), this::runLater));
+    }
+
+    @Override
+    public void close() {
+        if (patchLog != null) {
+            patchLog.close();
+        }
+    }
+
+    private CompletableFuture<?> write(Object state, StoredState stored) {
+        Object previous = lastState;
+        lastState = state;
+        PatchLog log = activeLog();
+        boolean usesLog = PatchPolicy.usesLog(previous, state, stored.deliveryState(), log != null);
+        if (log == null) {
+            return usesLog ? openLog().start(stored) : writeRecord(stored);
+        }
+        if (!usesLog) {
+            return log.append(stored, FollowUp.END);
+        }
+        return log.append(stored, PatchPolicy.changesStatus(previous, state) ? FollowUp.CHECKPOINT : FollowUp.NONE);
+    }
+
+    private CompletableFuture<?> writeRecord(StoredState stored) {
         revision++;
-        reportWhenComplete(withTimeout(store.deleteObject(persistenceId, revision), WRITE_TIMEOUT));
+        return withTimeout(store.upsertObject(persistenceId, revision, stored, ""), WRITE_TIMEOUT);
+    }
+
+    private CompletableFuture<?> deleteRecord() {
+        revision++;
+        return withTimeout(store.deleteObject(persistenceId, revision), WRITE_TIMEOUT);
+    }
+
+    private @Nullable PatchLog activeLog() {
+        return patchLog == null || patchLog.hasEnded() ? null : patchLog;
+    }
+
+    private PatchLog openLog() {
+        String logId = PatchedState.logIdOf(persistenceId);
+        patchLog = new PatchLog(logId, journals.get().open(logId), this::writeRecord, this::runLater);
+        return patchLog;
+    }
+
+    /** Runs a step as part of the activation, unless this storage is closed by then. Thread safe. */
+    private void runLater(Runnable step) {
+        entity.tell(new Continuation(this, step));
+    }
+
+    private CompletableFuture<Void> recoverFrom(Instance instance, GetObjectResult<Object> stored) {
+        revision = stored.revision();
+        if (stored.value().orElse(null) instanceof StoredState record) {
+            Checkpoint checkpoint = record.checkpoint();
+            if (checkpoint != null) {
+                return CompletableFuture.supplyAsync(this::openLog, this::runLater)
+                        .thenComposeAsync(log -> log.recover(record, checkpoint), this::runLater)
+                        .thenAccept(current -> restore(instance, current));
+            }
+        }
+        restore(instance, stored);
+        return CompletableFuture.completedFuture(null);
     }
 
     private void restore(Instance instance, GetObjectResult<Object> stored) {
-        revision = stored.revision();
         stored.value().ifPresentOrElse(value -> restore(instance, value), () -> {
             if (revision > 0) {
                 instance.getOrCreateTracker()
@@ -91,7 +158,9 @@ final class StateStorage implements EntityStorage {
         keptComponents = type.rollout().isInProgress()
                 ? type.protocol().extractPreservedComponents(stored.state())
                 : PreservedComponents.NONE;
-        instance.behavior().restoreState(type.protocol().decodeState(stored.state()));
+        Object state = type.protocol().decodeState(stored.state());
+        lastState = state;
+        instance.behavior().restoreState(state);
         instance.restoreDeliveryState(stored.deliveryState());
     }
 
