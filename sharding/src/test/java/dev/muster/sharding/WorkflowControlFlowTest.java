@@ -69,6 +69,35 @@ class WorkflowControlFlowTest {
     }
 
     @Test
+    void a_signal_does_not_bypass_a_condition_that_has_failed() {
+        Harness flow = new Harness(w -> w.waitFor("note", Note.class)
+                .when(plan -> isNewRelease.get()
+                        ? plan.text().equals("needed")
+                        : Scripted.<Boolean, RuntimeException>raise(new LinkageError()))
+                .keep((plan, note) -> plan.plus(note.text())));
+        flow.kit.ask(new Note("unwanted"));
+
+        isNewRelease.set(true);
+        flow.kit.advance(ofSeconds(1));
+
+        assertThat(flow.position()).isEqualTo("DONE");
+        assertThat(flow.text()).isEmpty();
+    }
+
+    @Test
+    void a_signal_that_arrived_while_the_condition_failed_is_used_once_it_holds() {
+        Harness flow = new Harness(w -> w.waitFor("note", Note.class)
+                .when(plan -> isNewRelease.get() || Scripted.<Boolean, RuntimeException>raise(new LinkageError())));
+        flow.kit.ask(new Note(""));
+        assertThat(flow.position()).isEqualTo("STUCK note");
+
+        isNewRelease.set(true);
+        flow.kit.advance(ofSeconds(1));
+
+        assertThat(flow.position()).isEqualTo("DONE");
+    }
+
+    @Test
     void a_jump_passes_over_steps_which_are_then_not_compensated() {
         Harness flow = new Harness(w -> {
             marking(w, "a").next("c");

@@ -50,11 +50,14 @@ final class SignalHandler<P> {
             return new Effect.Reject<>(context.name() + " is not waiting for a signal at the step ["
                     + steps.get(0).name() + "]: " + context.status());
         }
-        if (!step.hasKeepFunction() && progress.phase() != SagaPhase.NEW && transition.findStoredSignal(step) == null) {
+        // A step that is stuck may not have checked its condition yet, so its next attempt decides about the signal.
+        boolean mustStore =
+                progress.phase() == SagaPhase.NEW || (isCurrent(step) && step.isConditional() && progress.isStuck());
+        if (!mustStore && !step.hasKeepFunction() && transition.findStoredSignal(step) == null) {
             saga.onSignal(step.name(), context.nowMillis());
             return transition.toWrite().thenDone();
         }
-        if (isCurrent(step) && transition.applySignal(signal)) {
+        if (!mustStore && isCurrent(step) && transition.applySignal(signal)) {
             return transition.toWrite().thenDone();
         }
         return store(step, WorkflowSignals.nameFor(step, signal), transition.findStoredSignal(step));
