@@ -11,22 +11,23 @@ import dev.muster.sharding.Sent;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowAction;
 import dev.muster.sharding.WorkflowStatus;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
 /** Uses the workflow API from outside its package, as an application does. */
 class WorkflowApiTest {
     private static final class Payments {
-        final List<String> log = new ArrayList<>();
+        final Map<String, String> callsByKey = new LinkedHashMap<>();
 
-        CompletionStage<Boolean> charge(String key, long cents) {
-            return completedFuture(log.add("charge " + cents));
+        CompletionStage<String> charge(String key, long cents) {
+            return completedFuture(callsByKey.put(key, "charge " + cents));
         }
 
-        CompletionStage<Boolean> refund(String key, long cents) {
-            return completedFuture(log.add("refund " + cents));
+        CompletionStage<String> refund(String key, long cents) {
+            return completedFuture(callsByKey.put(key, "refund " + cents));
         }
     }
 
@@ -136,7 +137,7 @@ class WorkflowApiTest {
         assertThat(kit.ask(Delivery.status()).reply().phase()).isEqualTo(WorkflowStatus.Phase.DONE);
         assertThat(kit.sent()).extracting(Sent::id).containsExactly("ann", "bob", "17");
         assertThat(kit.sent().get(2).request()).isEqualTo(new Confirm("bob"));
-        assertThat(payments.log).containsExactly("charge 1800");
+        assertThat(payments.callsByKey.values()).containsExactly("charge 1800");
     }
 
     @Test
@@ -146,7 +147,7 @@ class WorkflowApiTest {
         kit.advance(ofSeconds(30));
 
         assertThat(kit.ask(Delivery.end()).reply().reason()).isEqualTo("no courier");
-        assertThat(payments.log).containsExactly("charge 1800", "refund 1800");
+        assertThat(payments.callsByKey.values()).containsExactly("charge 1800", "refund 1800");
     }
 
     @Test

@@ -232,6 +232,23 @@ class WorkflowBranchesTest {
     }
 
     @Test
+    void items_whose_requests_together_exceed_the_outbox_still_complete() {
+        String large = "x".repeat(100_000);
+        Harness flow = new Harness(w -> w.forEach(
+                        "write",
+                        plan -> numbers(110),
+                        item -> item,
+                        (plan, item) -> w.ask(Scripted.class, "other " + item, new Note(large)))
+                .concurrency(100));
+
+        for (int item = 0; item < 110; item++) {
+            flow.kit.sent().get(item).reply(null);
+        }
+
+        assertThat(flow.position()).isEqualTo("DONE");
+    }
+
+    @Test
     void a_step_without_items_completes() {
         items = List.of();
 
