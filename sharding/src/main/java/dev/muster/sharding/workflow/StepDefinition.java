@@ -220,7 +220,7 @@ public final class StepDefinition<P, R> {
     }
 
     StepAction runCompensationFunction(P plan, UndoContext context) {
-        if (branches != null) {
+        if (branches != null && hasCompensation()) {
             throw new IllegalStateException(
                     "the step [" + name + "] had no branches when it ran, so this release cannot compensate it");
         }
