@@ -109,7 +109,7 @@ final class EntityEndpoints {
 
     private Optional<DurableStateView> readDurableState(StoreReader store, String name, String id) {
         StoredEntityInspector type = StoredEntityInspectors.of(node.system()).forType(name);
-        return store.readState(type.persistenceIdOf(id))
+        return StoreReaders.readCurrentState(store, type.persistenceIdOf(id))
                 .map(stored -> new DurableStateView(
                         name,
                         id,

@@ -59,7 +59,7 @@ final class StoredWorkflows {
 
     /** Returns a workflow, or empty if nothing is stored for it. */
     Optional<StoredWorkflow> find(String id) {
-        return reads.withReader(store -> store.readState(inspector.persistenceIdOf(id)))
+        return reads.withReader(store -> StoreReaders.readCurrentState(store, inspector.persistenceIdOf(id)))
                 .map(stored -> decode(id, stored)
                         .orElseThrow(() -> new AdminRequestException(
                                 409,
@@ -96,7 +96,7 @@ final class StoredWorkflows {
         List<StoredWorkflow> matches = new ArrayList<>();
         List<String> unreadable = new ArrayList<>();
         for (String id : ids.ids()) {
-            store.readState(inspector.persistenceIdOf(id)).ifPresent(stored -> {
+            StoreReaders.readCurrentState(store, inspector.persistenceIdOf(id)).ifPresent(stored -> {
                 Optional<StoredWorkflow> workflow = decode(id, stored);
                 if (workflow.isEmpty()) {
                     unreadable.add(id);
