@@ -31,7 +31,7 @@ public final class SimulatedStatePlugin implements DurableStateStoreProvider, Du
 
     @Override
     public CompletionStage<GetObjectResult<Object>> getObject(String persistenceId) {
-        return system.store().read(persistenceId, data -> new GetObjectResult<>(data.stateRecord(), data.revision()));
+        return system.store().read(persistenceId, data -> new GetObjectResult<>(data.stateRecord(), data.recordRevision()));
     }
 
     @Override

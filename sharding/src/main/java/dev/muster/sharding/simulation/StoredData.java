@@ -150,7 +150,12 @@ public final class StoredData {
         return bytesWritten;
     }
 
+    /** Returns a number that grows with each write to {@link #state}, whether to the record or to its patch log. */
     public long revision() {
+        return revision + (patchLog == null ? 0 : patchLog.highestSequenceNr);
+    }
+
+    long recordRevision() {
         return revision;
     }
 
@@ -159,7 +164,7 @@ public final class StoredData {
     }
 
     /** Returns a number that grows with each change to the journal or the durable state, including a patch. */
-    public long changeCount() {
+    long changeCount() {
         return changeCount + (patchLog == null ? 0 : patchLog.changeCount);
     }
 }
