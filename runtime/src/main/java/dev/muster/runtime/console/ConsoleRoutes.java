@@ -1,18 +1,25 @@
 package dev.muster.runtime.console;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.crdt.Crdts;
 import dev.muster.membership.NodeLease;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.admin.AdminJson;
+import dev.muster.runtime.admin.AdminReports;
 import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.WebResponse;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
+import dev.muster.sharding.Workflow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * The HTTP routes under {@code /console}: a read-only page and the data behind it. No data is collected until a client
@@ -24,6 +31,10 @@ public final class ConsoleRoutes {
             "console.css", "text/css; charset=utf-8",
             "elements.js", JAVASCRIPT_TYPE,
             "views.js", JAVASCRIPT_TYPE,
+            "problems.js", JAVASCRIPT_TYPE,
+            "layout.js", JAVASCRIPT_TYPE,
+            "graph.js", JAVASCRIPT_TYPE,
+            "workflow.js", JAVASCRIPT_TYPE,
             "connection.js", JAVASCRIPT_TYPE,
             "icon.svg", "image/svg+xml");
 
@@ -36,6 +47,8 @@ public final class ConsoleRoutes {
                     + "frame-ancestors 'self' http://127.0.0.1:* http://localhost:*";
 
     private final ConsoleSnapshotCache snapshotCache;
+    private final AdminReports reports;
+    private final Set<String> workflowTypes;
 
     /** Creates the routes. The node need not have joined yet. */
     public ConsoleRoutes(Node node, Sharding sharding, Crdts crdts, NodeLease lease, List<EntityType<?>> types) {
@@ -46,6 +59,11 @@ public final class ConsoleRoutes {
                 "shards", () -> ShardsSection.capture(allocationReader, types, shards),
                 "entities", () -> EntitiesSection.capture(sharding, types),
                 "presence", () -> PresenceSection.capture(crdts)));
+        this.reports = new AdminReports(node, types);
+        this.workflowTypes = types.stream()
+                .filter(type -> Workflow.class.isAssignableFrom(type.type()))
+                .map(EntityType::name)
+                .collect(Collectors.toSet());
     }
 
     public void addTo(Routes routes) {
@@ -60,6 +78,35 @@ public final class ConsoleRoutes {
                 routes.withToken(),
                 "/console/full",
                 () -> snapshotCache.current().full());
+        addReportRoutes(
+                routes,
+                "stuck-workflows",
+                () -> ProblemReport.ofStuckWorkflows(reports.queryStuckWorkflows(), workflowTypes));
+        addReportRoutes(routes, "stalled-consumers", () -> ProblemReport.ofStalledConsumers(reports.queryConsumers()));
+        addReportRoutes(
+                routes,
+                "overdue-messages",
+                () -> ProblemReport.ofOverdueMessages(reports.queryOverdueMessages(), workflowTypes));
+        routes.withToken()
+                .get("/console/full/workflow-types", request -> WebResponse.json(describeWorkflowTypes()))
+                .get("/console/full/workflow", reports.workflowHandler());
+    }
+
+    private String describeWorkflowTypes() {
+        Map<String, JsonNode> graphsByType = new TreeMap<>();
+        workflowTypes.forEach(type -> graphsByType.put(type, reports.describeGraph(type)));
+        return AdminJson.toJson(graphsByType);
+    }
+
+    /** Reports query other members, so they are separate from the state document, which must never wait for those. */
+    private static void addReportRoutes(Routes routes, String name, Supplier<ConsoleSection> query) {
+        SharedReport report = new SharedReport(query, System::nanoTime);
+        routes.get(
+                "/console/" + name, request -> WebResponse.json(report.current().redacted()));
+        routes.withToken()
+                .get(
+                        "/console/full/" + name,
+                        request -> WebResponse.json(report.current().full()));
     }
 
     private static void addDataRoutes(Routes routes, String pathPrefix, Supplier<String> document) {

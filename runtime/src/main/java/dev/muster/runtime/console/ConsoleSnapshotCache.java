@@ -52,7 +52,7 @@ final class ConsoleSnapshotCache {
         return cached;
     }
 
-    private static JsonVariants serialize(ConsoleSection section) {
+    static JsonVariants serialize(ConsoleSection section) {
         String full = AdminJson.toJson(section);
         ConsoleSection redacted = section.withoutUserData();
         return new JsonVariants(redacted.equals(section) ? full : AdminJson.toJson(redacted), full);

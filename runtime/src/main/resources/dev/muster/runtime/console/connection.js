@@ -3,6 +3,7 @@
 "use strict";
 
 const IDLE_TIMEOUT_MILLIS = 5000; // The node writes to the stream at least every two seconds.
+const QUERY_TIMEOUT_MILLIS = 15000; // Longer than the node waits for other members.
 const RETRY_DELAY_MILLIS = 2000;
 const STREAM_RETRY_MILLIS = 60000;
 const BASE = document.currentScript.src;
@@ -14,8 +15,9 @@ let lastUpdateMillis = 0;
 
 /** An HTTP response with an error status. */
 class HttpError extends Error {
-  constructor(status) {
+  constructor(status, detail) {
     super(`it returned HTTP ${status}`);
+    this.detail = detail;
     this.status = status;
   }
 }
@@ -28,8 +30,33 @@ function reconnect() {
     showConnection("paused", "Paused");
   } else {
     receiveUpdates(subscription.signal);
+    watchProblems(subscription.signal);
+  }
+  watchWorkflow();
+}
+
+/** Passes a document to `show` at an interval, or the failure to `showFailure`, until `signal` is aborted. */
+async function poll(name, intervalMillis, signal, show, showFailure) {
+  const read = async (response) => {
+    const content = await response.json();
+    if (!signal.aborted) {
+      show(content);
+    }
+  };
+  while (!signal.aborted) {
+    try {
+      await request(name, signal, read, QUERY_TIMEOUT_MILLIS);
+    } catch (failure) {
+      if (!signal.aborted) {
+        showFailure(failure);
+      }
+    }
+    await new Promise((resolve) => setTimeout(resolve, intervalMillis));
   }
 }
+
+const describeFailure = (failure) =>
+  failure instanceof HttpError ? (failure.detail ?? `the node returned HTTP ${failure.status}`) : "the node is not responding";
 
 async function receiveUpdates(signal) {
   let nextStreamMillis = 0;
@@ -75,7 +102,7 @@ async function streamEvents(signal) {
 }
 
 /** Passes the response to `read`, which must call its second argument on progress to reset the idle timeout. */
-async function request(name, signal, read) {
+async function request(name, signal, read, timeoutMillis = IDLE_TIMEOUT_MILLIS) {
   if (signal.aborted) {
     throw signal.reason;
   }
@@ -84,7 +111,7 @@ async function request(name, signal, read) {
   let watchdog = 0;
   const resetTimeout = () => {
     clearTimeout(watchdog);
-    watchdog = setTimeout(abort, IDLE_TIMEOUT_MILLIS);
+    watchdog = setTimeout(abort, timeoutMillis);
   };
   signal.addEventListener("abort", abort);
   resetTimeout();
@@ -95,7 +122,7 @@ async function request(name, signal, read) {
       signal: controller.signal,
     });
     if (!response.ok) {
-      throw new HttpError(response.status);
+      throw new HttpError(response.status, (await response.json().catch(() => null))?.detail);
     }
     await read(response, resetTimeout);
   } finally {

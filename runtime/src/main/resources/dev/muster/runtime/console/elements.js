@@ -10,6 +10,13 @@ function createElement(name, className, ...children) {
   return created;
 }
 
+function createSvg(name, attributes, ...children) {
+  const created = document.createElementNS("http://www.w3.org/2000/svg", name);
+  Object.entries(attributes).forEach(([key, value]) => created.setAttribute(key, value));
+  created.append(...children);
+  return created;
+}
+
 /** Skips unchanged text, so that the selection is preserved and screen readers do not announce it again. */
 function setText(id, text) {
   if (element(id).textContent !== text) {
@@ -41,6 +48,18 @@ const formatNumber = (value) => (value < 10 ? TENTHS : WHOLE).format(value);
 const formatCount = (count, noun) => `${formatNumber(count)} ${noun}${count === 1 ? "" : "s"}`;
 const formatTime = (time) => new Date(time).toLocaleTimeString("en", { hourCycle: "h23", timeStyle: "medium" });
 
+/** Formats a time, with its date unless that is today. */
+function formatMoment(time) {
+  const date = new Date(time);
+  const isToday = date.toDateString() === new Date().toDateString();
+  return isToday ? formatTime(date) : `${date.toLocaleDateString("en", { dateStyle: "medium" })}, ${formatTime(date)}`;
+}
+
+function truncate(text, maxLength = 200) {
+  const characters = [...text];
+  return characters.length > maxLength ? `${characters.slice(0, maxLength).join("")}…` : text;
+}
+
 function formatDuration(millis) {
   if (millis === null || millis === undefined) {
     return "–";
@@ -61,13 +80,8 @@ function stackedBar(parts) {
 
 /** Creates a line chart of `values`, scaled from zero to their maximum. */
 function sparkline(values) {
-  const namespace = "http://www.w3.org/2000/svg";
   const highest = Math.max(1, ...values);
-  const line = document.createElementNS(namespace, "polyline");
-  line.setAttribute("points", values.map((value, index) => `${index},${1 - value / highest}`).join(" "));
-  const chart = document.createElementNS(namespace, "svg");
-  chart.setAttribute("viewBox", `0 0 ${Math.max(1, values.length - 1)} 1`);
-  chart.setAttribute("preserveAspectRatio", "none");
-  chart.append(line);
-  return chart;
+  const points = values.map((value, index) => `${index},${1 - value / highest}`).join(" ");
+  const viewBox = `0 0 ${Math.max(1, values.length - 1)} 1`;
+  return createSvg("svg", { viewBox, preserveAspectRatio: "none" }, createSvg("polyline", { points }));
 }

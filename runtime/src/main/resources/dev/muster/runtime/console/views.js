@@ -13,6 +13,9 @@ function showState(state) {
   if (before && state.cluster.tickMillis < before.tickMillis) {
     return; // A new stream starts with the last broadcast document, which may be older than the one shown.
   }
+  if (lastState && !before) {
+    reloadWorkflowTypes();
+  }
   lastState = state;
   showNode(state.cluster);
   showFigures(state, before);
@@ -27,6 +30,8 @@ function showState(state) {
 /** Removes user data from the page immediately, even while the node is unreachable. */
 function hideUserData() {
   ["hot", "topics", "timeline"].forEach((id) => setChildren(id, []));
+  hideProblems();
+  hideWorkflows();
 }
 
 /** Appends the age of stale data to `scope`. The node refreshes expensive statistics less often. */
