@@ -111,6 +111,7 @@ function orderLayers(layers) {
 
 function placeLayers(layers) {
   layers.forEach((layer) => placeLayer(layer, "above"));
+  straightenEdges(layers);
   layers.forEach(removeDents);
   straightenEdges(layers);
   let top = 0;

@@ -67,6 +67,23 @@ class SecurityTest {
         }
 
         @Test
+        void the_console_serves_its_reports_to_operators_and_its_workflows_with_the_token() {
+            assertThat(send(login(shop.management("/console/graph.js"), "operator"))
+                            .body())
+                    .contains("drawGraph");
+            assertThat(send(login(shop.management("/console/stuck-workflows"), "operator"))
+                            .body())
+                    .contains("\"total\":0");
+            assertThat(status(login(shop.management("/console/full/workflow-types"), "operator")))
+                    .isEqualTo(401);
+            assertThat(status(bearer(shop.management("/console/full/workflow-types"), TOKEN)))
+                    .isEqualTo(200);
+            assertThat(send(bearer(shop.management("/console/full/workflow?type=Cart&id=1"), TOKEN))
+                            .body())
+                    .contains("no workflow type [Cart]");
+        }
+
+        @Test
         void a_login_does_not_replace_the_token() {
             assertThat(send(login(shop.management("/muster/locks"), "operator")).body())
                     .contains("this route requires the token");
