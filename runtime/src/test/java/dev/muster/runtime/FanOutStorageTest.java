@@ -53,11 +53,19 @@ class FanOutStorageTest {
 
     public record Plan(Kind kind, boolean fails, List<String> items, List<String> results) {
         static Plan of(Kind kind, boolean fails, int count) {
-            return new Plan(kind, fails, IntStream.range(0, count).mapToObj(i -> "item-" + i).toList(), List.of());
+            return new Plan(
+                    kind,
+                    fails,
+                    IntStream.range(0, count).mapToObj(i -> "item-" + i).toList(),
+                    List.of());
         }
 
         Plan withResult(String result) {
-            return new Plan(kind, fails, items, Stream.concat(results.stream(), Stream.of(result)).toList());
+            return new Plan(
+                    kind,
+                    fails,
+                    items,
+                    Stream.concat(results.stream(), Stream.of(result)).toList());
         }
     }
 
@@ -80,10 +88,11 @@ class FanOutStorageTest {
     public static final class Batch extends Workflow<Batch, Plan> {
         public Batch(Function<String, CompletionStage<Void>> service, int fanOuts, Kind kind) {
             for (int i = 0; i < fanOuts; i++) {
-                ForEachStep<Plan, String, ?> each = forEach("each" + i, Plan::items, item -> item, (plan, item) -> run(service, plan, item))
+                ForEachStep<Plan, String, ?> each = forEach(
+                                "each" + i, Plan::items, item -> item, (plan, item) -> run(service, plan, item))
                         .keep((plan, item, result) -> plan.withResult("result of " + item));
                 if (kind == Kind.ASK) {
-                each.undo((plan, item) -> ask(Stock.class, "all", new Stock.Change(-1)));
+                    each.undo((plan, item) -> ask(Stock.class, "all", new Stock.Change(-1)));
                 }
                 step("after" + i, plan -> ask(Stock.class, "other", new Stock.Change(1)));
             }
@@ -153,12 +162,27 @@ class FanOutStorageTest {
     }
 
     @Test
+    void a_recovery_during_a_fan_out_does_not_rewrite_the_state() {
+        try (ApplicationKit app = ApplicationKit.of(node(FanOutStorageTest::blockLastItem, 1, Kind.CALL), 1)) {
+            app.entity(Batch.class, "b").await(Batch.start(Plan.of(Kind.CALL, false, 43)));
+            app.advance(Duration.ofSeconds(5));
+            Object checkpoint = storeOf(app).dataOf(RECORD_ID).stateRecord().orElseThrow();
+
+            app.restart();
+            app.entity(Batch.class, "b").await(Batch.status());
+
+            assertThat(storeOf(app).dataOf(RECORD_ID).stateRecord()).containsSame(checkpoint);
+        }
+    }
+
+    @Test
     void an_erased_id_can_run_another_fan_out() {
         try (ApplicationKit app = ApplicationKit.of(node(1, Kind.ASK), 1)) {
             runToEnd(app, Plan.of(Kind.ASK, false, 20));
             app.entity(Batch.class, "b").await(Batch.forget());
 
-            assertThat(runToEnd(app, Plan.of(Kind.ASK, false, 17)).plan().results()).hasSize(17);
+            assertThat(runToEnd(app, Plan.of(Kind.ASK, false, 17)).plan().results())
+                    .hasSize(17);
             assertNoPatchLog(app);
         }
     }
@@ -205,7 +229,9 @@ class FanOutStorageTest {
 
     private static void assertContinuesAfterRestart(Function<Node.Builder, Node.Builder> withStore) {
         Plan plan = Plan.of(Kind.CALL, false, 43);
-        try (Node node = withStore.apply(node(FanOutStorageTest::blockLastItem, 2, Kind.CALL)).start()) {
+        try (Node node = withStore
+                .apply(node(FanOutStorageTest::blockLastItem, 2, Kind.CALL))
+                .start()) {
             node.entity(Batch.class, "b").await(Batch.start(plan));
             await().atMost(Duration.ofSeconds(60)).until(() -> countStoredResults(node) == 42);
         }
@@ -239,8 +265,16 @@ class FanOutStorageTest {
 
     private static int countStoredResults(Node node) {
         try (StoreReader reader = NodeStore.open(node.system()).openReader()) {
-            Object stored = StoreReaders.readCurrentState(reader, RECORD_ID).orElseThrow().value();
-            return StoredEntityInspectors.of(node.system()).forType("Batch").inspectState(stored).json().path("changed").path("results").size();
+            Object stored = StoreReaders.readCurrentState(reader, RECORD_ID)
+                    .orElseThrow()
+                    .value();
+            return StoredEntityInspectors.of(node.system())
+                    .forType("Batch")
+                    .inspectState(stored)
+                    .json()
+                    .path("changed")
+                    .path("results")
+                    .size();
         }
     }
 
@@ -249,7 +283,9 @@ class FanOutStorageTest {
     }
 
     private static List<String> resultsOfTwoFanOuts(Plan plan) {
-        return Stream.concat(plan.items().stream(), plan.items().stream()).map(item -> "result of " + item).toList();
+        return Stream.concat(plan.items().stream(), plan.items().stream())
+                .map(item -> "result of " + item)
+                .toList();
     }
 
     /** Counts everything that the application writes, including the children and the receivers. */
@@ -274,7 +310,8 @@ class FanOutStorageTest {
         SimulatedStore store = storeOf(app);
         assertThat(store.dataOf(LOG_ID).highestSequenceNr()).isPositive();
         assertThat(store.dataOf(LOG_ID).journal()).isEmpty();
-        assertThat(((StoredState) store.dataOf(RECORD_ID).stateRecord().orElseThrow()).checkpoint()).isNull();
+        assertThat(((StoredState) store.dataOf(RECORD_ID).stateRecord().orElseThrow()).checkpoint())
+                .isNull();
     }
 
     private static SimulatedStore storeOf(ApplicationKit app) {
