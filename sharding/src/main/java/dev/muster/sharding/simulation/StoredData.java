@@ -164,7 +164,7 @@ public final class StoredData {
     }
 
     /** Returns a number that grows with each change to the journal or the durable state, including a patch. */
-    long changeCount() {
+    public long changeCount() {
         return changeCount + (patchLog == null ? 0 : patchLog.changeCount);
     }
 }
