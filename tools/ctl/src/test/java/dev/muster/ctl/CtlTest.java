@@ -200,6 +200,47 @@ class CtlTest {
     }
 
     @Test
+    void problems_affect_the_exit_code_of_status_only_with_strict() {
+        body = """
+                {"cluster":"shop","healthy":true,"rows":[
+                  {"member":"a:1","ready":true,"stuckWorkflows":1,"overdueMessages":1},
+                  {"member":"b:1","ready":true,"stuckWorkflows":0,"overdueMessages":2}]}""";
+
+        CtlRun run = CtlRun.at(url, "status");
+
+        assertThat(run.out())
+                .contains(
+                        "shop is healthy but NEEDS ATTENTION",
+                        "1 workflow is stuck; run: muster ctl workflows --stuck",
+                        "3 messages or reminders are overdue; run: muster ctl messages")
+                .doesNotContain("consumer");
+        assertThat(run.code()).isZero();
+        assertThat(CtlRun.at(url, "status", "--strict").code()).isEqualTo(1);
+    }
+
+    @Test
+    void status_names_a_member_that_reports_no_counts() {
+        body = "{\"cluster\":\"shop\",\"healthy\":true,\"rows\":[{\"member\":\"a:1\",\"ready\":true}]}";
+
+        CtlRun run = CtlRun.at(url, "status");
+
+        assertThat(run.err()).contains("a:1 runs a release that does not count");
+        assertThat(run.code()).isZero();
+        assertThat(CtlRun.at(url, "status", "--strict").code()).isEqualTo(5);
+    }
+
+    @Test
+    void a_bulk_change_stops_when_the_node_no_longer_returns_outcomes() {
+        body = "{\"rows\":[{\"id\":\"a\"},{\"id\":\"b\"}],\"next\":\"more\"}";
+
+        CtlRun run = CtlRun.at(url, "workflows", "retry", "Order", "--all", "--concurrency", "1");
+
+        assertThat(run.out()).contains("Order [a]: outcome unknown", "Order [b]: retry not sent");
+        assertThat(run.code()).isEqualTo(3);
+        assertThat(requests).hasSize(2);
+    }
+
+    @Test
     void fails_if_no_url_is_configured() {
         assertThat(CtlRun.in(Map.of(), "status").err()).contains("no node specified");
     }

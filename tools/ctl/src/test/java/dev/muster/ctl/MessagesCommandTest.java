@@ -179,6 +179,19 @@ class MessagesCommandTest {
     }
 
     @Test
+    void status_counts_a_message_once_it_is_a_minute_old() {
+        send("counted", POISON);
+
+        CtlRun status = await().atMost(Shop.PATIENCE)
+                .pollInterval(Duration.ofSeconds(1))
+                .until(() -> ctl("status"), run -> run.out().contains("overdue; run: muster ctl messages"));
+
+        assertThat(status.out()).contains("NEEDS ATTENTION").doesNotContain("counted");
+        assertThat(ctl("status", "--json").json().path("needsAttention").asBoolean())
+                .isTrue();
+    }
+
+    @Test
     void lists_a_failing_message_through_either_node_without_its_payload() {
         send("listed", POISON, "next");
         eventually(
