@@ -8,6 +8,8 @@ import dev.muster.sharding.delivery.Reminders;
 import dev.muster.sharding.entity.Activation;
 import dev.muster.sharding.entity.EntityTypeContext;
 import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.saga.FanOutState;
+import dev.muster.sharding.saga.ParentLink;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
 import dev.muster.sharding.saga.WorkflowState;
@@ -145,7 +147,7 @@ public final class UnfinishedWork {
                 }
             }
             if (!typeContext.protocol().steps().isEmpty() && entity.state() instanceof WorkflowState<?> workflow) {
-                inspectWorkflow(label, workflow.progress(), reminders);
+                inspectWorkflow(label, workflow, reminders);
             }
         }
     }
@@ -160,23 +162,43 @@ public final class UnfinishedWork {
                 : ", where attempt " + progress.failures() + " has failed";
     }
 
-    private void inspectWorkflow(String label, SagaProgress progress, Collection<Reminder> reminders) {
-        if (progress.isFinished() || progress.phase() == SagaPhase.NEW) {
-            return;
+    private static String describeActivity(SagaProgress progress, String childType) {
+        if (progress.isStuck()) {
+            return "is STUCK";
         }
-        String activity = progress.isStuck()
-                ? "is STUCK"
-                : switch (progress.awaited()) {
-                    case VALUE -> "waits for a signal";
-                    case TIME -> "pauses";
-                    case NONE, ANSWER, CALL, RETRY ->
-                        progress.phase() == SagaPhase.UNDOING ? "is compensating" : "is running";
-                };
-        String description =
-                label + " " + activity + " at the step [" + progress.step() + "]" + describeFailures(progress);
+        if (!childType.isEmpty() && progress.awaited() == AwaitedInput.ANSWER) {
+            return "waits for its child " + childType;
+        }
+        return switch (progress.awaited()) {
+            case VALUE -> "waits for a signal";
+            case TIME -> "pauses";
+            case NONE, ANSWER, CALL, RETRY -> progress.phase() == SagaPhase.UNDOING ? "is compensating" : "is running";
+        };
+    }
+
+    /** The text names the branch and the pass, so that the end of either counts as progress. */
+    private void addStep(String workflow, SagaProgress progress, int pass, String childType) {
+        String description = workflow + " " + describeActivity(progress, childType) + " at the step [" + progress.step()
+                + "]" + (pass == 1 ? "" : " in pass " + pass) + describeFailures(progress);
         descriptions.add(description);
         if (!progress.trouble().isEmpty()) {
             lastFailures.put(description, progress.trouble());
+        }
+    }
+
+    private void inspectWorkflow(String label, WorkflowState<?> workflow, Collection<Reminder> reminders) {
+        SagaProgress progress = workflow.progress();
+        if (progress.isFinished() || progress.phase() == SagaPhase.NEW) {
+            return;
+        }
+        ParentLink parent = workflow.flowOrEmpty().parent();
+        String subject = parent == null ? label : label + ", a child of " + parent.type() + " [" + parent.id() + "],";
+        int pass = workflow.flowOrEmpty().passOf(progress.step());
+        FanOutState fanOut = workflow.activeFanOut();
+        if (fanOut == null) {
+            addStep(subject, progress, pass, "");
+        } else {
+            fanOut.active().forEach(branch -> addStep(subject, branch.progress(), pass, branch.childType()));
         }
         for (Reminder reminder : reminders) {
             if (reminder.dueMillis() > HORIZON_MILLIS) {
