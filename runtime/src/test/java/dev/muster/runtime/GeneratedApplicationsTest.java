@@ -5,121 +5,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.runtime.generator.Feature;
 import dev.muster.runtime.generator.GeneratedApplication;
 import dev.muster.runtime.generator.RarePath;
-import dev.muster.runtime.kit.SeedRun;
-import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.simulation.FaultInjector;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks Muster's guarantees on random applications; the package {@code generator} describes how. The system properties
- * {@code generator.first-seed} and {@code generator.seeds} override the range of seeds.
- */
+/** Checks Muster's guarantees on random applications; the package {@code generator} describes how. */
 class GeneratedApplicationsTest {
-    /** The number of seeds from which every fault and every rare path must occur. */
-    private static final int SEEDS_FOR_FULL_COVERAGE = 10_000;
+    private static final SeedSearch SEARCH = new SeedSearch(GeneratedApplication::new, List.of(Feature.values(), RarePath.values()));
 
     @Test
     void a_few_generated_applications_keep_all_guarantees() {
-        assertThat(searchConfiguredRange(100)).isEmpty();
+        assertThat(SEARCH.searchConfiguredRange(100)).isEmpty();
     }
 
     @Test
     @Tag("chaos")
     void many_generated_applications_keep_all_guarantees_and_reach_every_rare_path() {
-        assertThat(searchConfiguredRange(100_000)).isEmpty();
+        assertThat(SEARCH.searchConfiguredRange(100_000)).isEmpty();
     }
 
-    /**
-     * Searches a range of seeds, and exits with 1 if it finds a problem.
-     *
-     * @param arguments the first seed, the number of seeds and, optionally, the number of failing seeds to list. By
-     *     default, the search stops at the first failure and prints its shortened trace
-     */
+    /** Searches from the command line; see {@link SeedSearch#searchAndExit}. */
     public static void main(String[] arguments) {
-        List<String> problems = search(
-                Long.parseLong(arguments[0]),
-                Integer.parseInt(arguments[1]),
-                arguments.length > 2 ? Integer.parseInt(arguments[2]) : 0);
-        problems.forEach(System.out::println);
-        System.exit(problems.isEmpty() ? 0 : 1);
-    }
-
-    private static List<String> searchConfiguredRange(int defaultSeeds) {
-        return search(Long.getLong("generator.first-seed", 1), Integer.getInteger("generator.seeds", defaultSeeds), 0);
-    }
-
-    /** Runs the seeds, prints the coverage, and returns the problems. */
-    private static List<String> search(long firstSeed, int seeds, int failuresToList) {
-        Map<Enum<?>, Long> coverage = new LinkedHashMap<>();
-        Stream.<Enum<?>[]>of(Feature.values(), InjectedFault.values(), RarePath.values())
-                .flatMap(Arrays::stream)
-                .forEach(item -> coverage.put(item, 0L));
-        List<String> problems = new ArrayList<>();
-        long startNanos = System.nanoTime();
-        int count = 0;
-        for (; count < seeds && problems.size() < Math.max(1, failuresToList); count++) {
-            long seed = firstSeed + count;
-            try {
-                run(seed).forEach(item -> coverage.merge(item, 1L, Long::sum));
-            } catch (AssertionError | RuntimeException failure) {
-                problems.add(failuresToList > 0 ? "Seed " + seed + " failed: " + failure : explain(seed, failure));
-            }
-        }
-        printReport(coverage, count, System.nanoTime() - startNanos);
-        if (count >= SEEDS_FOR_FULL_COVERAGE) {
-            coverage.entrySet().stream()
-                    .filter(entry -> entry.getValue() == 0)
-                    .forEach(entry -> problems.add(entry.getKey() + " never occurred"));
-        }
-        return problems;
-    }
-
-    /** Runs one seed, and returns the features, faults and rare paths that occurred in it. */
-    private static List<Enum<?>> run(long seed) {
-        GeneratedApplication generated = new GeneratedApplication(seed);
-        try (ApplicationKit app = ApplicationKit.of(generated.node(), seed)) {
-            SeedRun run = app.run();
-            generated.run(app, run.cluster());
-            List<Enum<?>> occurred = new ArrayList<>(generated.features());
-            occurred.addAll(generated.reachedPaths());
-            run.cluster().faults().injected().stream()
-                    .map(FaultInjector.Strike::kind)
-                    .distinct()
-                    .forEach(occurred::add);
-            return occurred;
-        }
-    }
-
-    /** Runs a failing seed again to shorten its trace. */
-    private static String explain(long seed, Throwable failure) {
-        try {
-            ApplicationKit.explore(
-                    seed,
-                    1,
-                    () -> new GeneratedApplication(seed),
-                    GeneratedApplication::node,
-                    (generated, app) -> generated.run(app, app.run().cluster()));
-            return "Seed " + seed + " failed only on its first run: " + failure;
-        } catch (AssertionError report) {
-            return report.getMessage();
-        }
-    }
-
-    private static void printReport(Map<Enum<?>, Long> coverage, int seeds, long elapsedNanos) {
-        System.out.printf(
-                Locale.ROOT,
-                "Ran %d seeds at %.1f ms each. Passing seeds in which each item occurred:%n",
-                seeds,
-                elapsedNanos / 1e6 / seeds);
-        coverage.forEach((item, count) -> System.out.printf(
-                Locale.ROOT, "  %-14s %-32s %7d%n", item.getDeclaringClass().getSimpleName(), item, count));
+        SEARCH.searchAndExit(arguments);
     }
 }

@@ -7,13 +7,14 @@ import dev.muster.sharding.EvictionOrder;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.simulation.SimulatedCluster;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 
 /** The application and the workload of one seed. An instance can be run once. */
-public final class GeneratedApplication {
+public final class GeneratedApplication implements GeneratedScenario {
     static final Duration MAX_RESTART_BACKOFF = Duration.ofSeconds(10);
 
     private final Set<Feature> features;
@@ -37,25 +38,19 @@ public final class GeneratedApplication {
         releases = new Workload.Releases(release(false), release(true), keptEvents);
     }
 
-    /** Returns the builder of the first release. */
+    @Override
     public Node.Builder node() {
         return releases.first();
     }
 
-    public Set<Feature> features() {
-        return features;
+    @Override
+    public List<Enum<?>> coverage() {
+        List<Enum<?>> occurred = new ArrayList<>(features);
+        occurred.addAll(model.reachedPaths());
+        return occurred;
     }
 
-    /** Returns the rare paths that the run has reached. */
-    public Set<RarePath> reachedPaths() {
-        return model.reachedPaths();
-    }
-
-    /**
-     * Runs the workload.
-     *
-     * @throws AssertionError if Muster breaks a rule of the model or logs an internal error
-     */
+    @Override
     public void run(ApplicationKit app, SimulatedCluster cluster) {
         model.attach(cluster);
         cluster.trace().addNote("test", () -> "enables " + features);
@@ -64,7 +59,7 @@ public final class GeneratedApplication {
             store.poll();
             model.throwIfViolated();
         });
-        LogWatcher log = LogWatcher.install(model);
+        LogWatcher log = LogWatcher.install(text -> model.require(false, "Muster must not log an internal error", text));
         try {
             new Workload(app, model, workflows, consumers, store, random, releases).run();
             model.throwIfViolated();

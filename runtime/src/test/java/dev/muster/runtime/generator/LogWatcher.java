@@ -6,30 +6,32 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
 /** Silences the log of the kit's thread, and reports errors and signs of bugs in it as violations. */
-final class LogWatcher extends TurboFilter {
+public final class LogWatcher extends TurboFilter {
     private static final Pattern BUG = Pattern.compile("AssertionError|NullPointer|ClassCast|IndexOutOfBounds"
             + "|NumberFormat|ConcurrentModification|IllegalArgument|Unserializable|does not follow");
 
-    private final Model model;
+    private final Consumer<String> onInternalError;
     private final Thread kitThread = Thread.currentThread();
 
-    private LogWatcher(Model model) {
-        this.model = model;
+    private LogWatcher(Consumer<String> onInternalError) {
+        this.onInternalError = onInternalError;
     }
 
-    static LogWatcher install(Model model) {
-        LogWatcher watcher = new LogWatcher(model);
+    /** Starts watching the log of the current thread. */
+    public static LogWatcher install(Consumer<String> onInternalError) {
+        LogWatcher watcher = new LogWatcher(onInternalError);
         watcher.start();
         loggerContext().addTurboFilter(watcher);
         return watcher;
     }
 
-    void uninstall() {
+    public void uninstall() {
         loggerContext().getTurboFilterList().remove(this);
     }
 
@@ -52,10 +54,7 @@ final class LogWatcher extends TurboFilter {
             text.append(' ').append(cause);
             Arrays.stream(cause.getStackTrace()).limit(3).forEach(frame -> text.append(" at " + frame));
         }
-        model.require(
-                !level.isGreaterOrEqual(Level.ERROR) && !BUG.matcher(text).find(),
-                "Muster must not log an internal error",
-                text);
+        if (level.isGreaterOrEqual(Level.ERROR) || BUG.matcher(text).find()) { onInternalError.accept(text.toString()); }
         return FilterReply.DENY;
     }
 }

@@ -1,10 +1,10 @@
 package dev.muster.runtime.generator;
 
 /** The exception that generated code throws on purpose. */
-final class PlannedFailure extends RuntimeException {
+public final class PlannedFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    PlannedFailure() {
+    public PlannedFailure() {
         super("planned failure", null, false, false);
     }
 }

@@ -11,6 +11,8 @@
  * exactly which attempts have committed. The model never predicts an order. It checks that whatever happens is allowed,
  * and at the end that everything that had to happen did.
  *
+ * <p>The workflows here are plain sequences. The subpackage {@code graphs} generates the other forms.
+ *
  * <p>To add a feature, add a constant to {@code Feature}, generate it in {@code ActionGenerator} or {@code Workload},
  * perform it in {@code Interpreter}, state its rules in a model, and count its unusual outcomes as a {@code RarePath}.
  */

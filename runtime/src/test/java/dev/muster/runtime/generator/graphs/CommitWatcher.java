@@ -1,0 +1,157 @@
+package dev.muster.runtime.generator.graphs;
+
+import dev.muster.runtime.generator.graphs.Graph.Release;
+import dev.muster.runtime.generator.graphs.Graph.Step;
+import dev.muster.runtime.generator.graphs.GraphWorkflow.Plan;
+import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.WorkflowState;
+import dev.muster.sharding.simulation.SimulatedCluster;
+import dev.muster.sharding.simulation.StoredData;
+import dev.muster.sharding.simulation.StoredEntity;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+
+/** Reads each commit of a workflow or a receiver from the simulated store, and reports it to the ledger. */
+final class CommitWatcher {
+    private final Ledger ledger;
+    private final SimulatedCluster cluster;
+    private final Supplier<Release> release;
+    private final Map<String, Long> versions = new HashMap<>();
+    private final Map<String, Integer> receivedCounts = new HashMap<>();
+    private final Map<String, Run> runsById = new HashMap<>();
+    private final Map<Class<?>, Map<String, StoredData>> dataByType = new HashMap<>();
+
+    CommitWatcher(Ledger ledger, SimulatedCluster cluster, Supplier<Release> release) {
+        this.ledger = ledger;
+        this.cluster = cluster;
+        this.release = release;
+    }
+
+    /** Returns the latest run that was started with an id, or null if there is none. */
+    Run findRun(String id) {
+        return runsById.get(id);
+    }
+
+    void poll() {
+        poll(Receiver.class, (id, state) -> onReceived(id, (Receiver.Latest) state));
+        for (Class<?> type : GraphWorkflow.TYPES) {
+            poll(type, (id, state) -> onStored(id, (WorkflowState<?>) state));
+        }
+    }
+
+    private void poll(Class<?> type, BiConsumer<String, Object> onCommit) {
+        dataByType
+                .computeIfAbsent(
+                        type,
+                        any -> cluster.store()
+                                .dataOfType(
+                                        cluster.testNode().typeContextOf(type).typeName()))
+                .forEach((persistenceId, data) -> {
+                    long version = data.changeCount();
+                    if (version != versions.getOrDefault(persistenceId, 0L)) {
+                        versions.put(persistenceId, version);
+                        String id = persistenceId.substring(persistenceId.indexOf('|') + 1);
+                        onCommit.accept(
+                                id,
+                                new StoredEntity(
+                                                cluster.store(),
+                                                cluster.testNode().typeContextOf(type),
+                                                id)
+                                        .state());
+                    }
+                });
+    }
+
+    private void onReceived(String id, Receiver.Latest latest) {
+        int previous = receivedCounts.getOrDefault(id, 0);
+        if (latest.count() == previous) {
+            return;
+        }
+        ledger.require(latest.count() == previous + 1, "The watcher must see every commit", id, latest);
+        receivedCounts.put(id, latest.count());
+        Operation operation = ledger.findOperation(latest.operation());
+        if (latest.originalKey().isEmpty()) {
+            operation.isAnswered = true;
+            ledger.onEffect(operation);
+        } else {
+            ledger.onCompensation(operation, latest.originalKey(), id + " " + latest.count());
+        }
+    }
+
+    private void onStored(String id, WorkflowState<?> state) {
+        Run previous = runsById.get(id);
+        if (state.plan() == null) {
+            if (previous != null) {
+                ledger.require(!previous.isUnfinished(), "Only a finished workflow may be erased", previous);
+                previous.isErased = true;
+            }
+            return;
+        }
+        Run run = ledger.runOf((Plan) state.plan());
+        ledger.require(
+                run.level == 0 || (!run.isErased && (run.id == null || run.id.equals(id))) || hasReroutedParent(run),
+                "A child must be started only once in a pass",
+                run);
+        ledger.countIf(previous != null && !previous.equals(run), GraphPath.ID_REUSED_AFTER_ERASURE);
+        runsById.put(id, run);
+        if (!run.progress().isFinished() || !state.progress().equals(run.progress())) {
+            run.hasMetLaterRelease |= release.get() != Release.FIRST;
+            run.hasMetFirstRelease |= release.get() == Release.FIRST;
+        }
+        countPaths(run, state);
+        run.id = id;
+        run.state = state;
+        run.lastWrite = cluster.scheduler().now();
+        if (run.level > 0) {
+            Operation start = ledger.findOperation(run.name);
+            start.child = run;
+            ledger.onArrival(start);
+            start.isAnswered |= state.progress().isFinished();
+        }
+        if (run.plan().pass() > 2) {
+            requireBoundedSize(run);
+        }
+    }
+
+    private boolean hasReroutedParent(Run child) {
+        return ledger.findOperation(child.name).run.mayBeRerouted();
+    }
+
+    private void countPaths(Run run, WorkflowState<?> next) {
+        boolean isUndoing =
+                next.progress().phase() == SagaPhase.UNDOING || next.progress().phase() == SagaPhase.UNDONE;
+        if (isUndoing && run.level > 0 && next.flowOrEmpty().parent().isUndoRequested()) {
+            ledger.countIf(run.isDone(), GraphPath.COMPLETED_CHILD_UNDONE);
+            ledger.countIf(run.progress().phase() == SagaPhase.RUNNING, GraphPath.RUNNING_CHILD_UNDONE);
+        }
+        ledger.countIf(isUndoing && next.flowOrEmpty().detour() != null, GraphPath.COMPENSATED_BEFORE_DETOUR);
+        ledger.countIf(next.progress().isStuck() && next.activeFanOut() != null, GraphPath.BRANCH_STUCK);
+        ledger.countIf(
+                next.progress().trouble().contains("too many steps without waiting"),
+                GraphPath.LOOP_OUTLASTED_ONE_TRANSITION);
+    }
+
+    /** The bounds depend only on the graph, so anything that grows with the passes exceeds them. */
+    private void requireBoundedSize(Run run) {
+        List<Step> steps = run.graph.steps();
+        WorkflowState<?> state = run.state;
+        ledger.require(
+                state.progress().done().size() <= steps.size() + 1
+                        && state.progress().early().size() <= steps.size()
+                        && state.flowOrEmpty().passes().size() <= steps.size() + 1
+                        && state.flowOrEmpty().earlySignals().size() <= 3
+                        && state.flowOrEmpty().fanOuts().size() <= steps.size()
+                        && state.historyOrEmpty().entries().size() <= 20,
+                "A loop must run in constant space",
+                run);
+        int branches = steps.stream()
+                .mapToInt(step -> step.tasks.size() + step.items.size())
+                .sum();
+        int length = state.progress().toString().length()
+                + state.flowOrEmpty().toString().length();
+        ledger.require(length <= 1500 + 200 * steps.size() + 600 * branches, "The state must stay small", run, length);
+    }
+}

@@ -1,0 +1,292 @@
+package dev.muster.runtime.generator.graphs;
+
+import dev.muster.runtime.generator.PlannedFailure;
+import dev.muster.runtime.generator.graphs.Graph.Kind;
+import dev.muster.runtime.generator.graphs.Graph.Shape;
+import dev.muster.runtime.generator.graphs.Graph.Step;
+import dev.muster.runtime.generator.graphs.Graph.Task;
+import dev.muster.runtime.generator.graphs.GraphWorkflow.Plan;
+import dev.muster.sharding.saga.SagaProgress;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Records what the generated workflows do to the outside world, and checks each action as it arrives. */
+final class Ledger {
+    private final long seed;
+    private final List<Graph> graphs;
+    private final double refusalRate;
+    private final double throwRate;
+    private final Map<String, Run> runs = new LinkedHashMap<>();
+    private final Map<String, Operation> operations = new HashMap<>();
+    private final Map<String, Operation> byKey = new HashMap<>();
+    private final Map<String, Integer> evaluations = new HashMap<>();
+
+    /** The identity of each compensation, by the key of the action that it reverses. */
+    private final Map<String, String> compensations = new HashMap<>();
+
+    private final List<Kept> trails = new ArrayList<>();
+    private final Set<GraphPath> reached = EnumSet.noneOf(GraphPath.class);
+    private int effectCount;
+    private boolean isRepaired;
+    private String violation;
+
+    /**
+     * One call of a {@code keep} function. A plan holds only the index of its latest entry, so it has a constant size, and
+     * the entries that a stored plan leads to are those whose transition has committed.
+     *
+     * @param subject the id of an operation, or the visit to a step that took a signal
+     * @param signal the number of that signal; -1 for an operation
+     */
+    record Kept(int previous, String subject, int signal) {}
+
+    Ledger(long seed, List<Graph> graphs) {
+        this.seed = seed;
+        this.graphs = graphs;
+        Dice dice = dice("rates");
+        refusalRate = dice.pick(List.of(0.0, 0.04, 0.15));
+        throwRate = dice.pick(List.of(0.0, 0.0, 0.02, 0.08));
+    }
+
+    Dice dice(String subject) {
+        return new Dice(seed, subject);
+    }
+
+    Graph graphOf(int level) {
+        return graphs.get(level);
+    }
+
+    /** Records a violation of {@code rule} unless it holds. Only the first violation is kept. */
+    void require(boolean holds, String rule, Object... subjects) {
+        if (!holds && violation == null) {
+            violation = rule + ": " + Arrays.toString(subjects);
+        }
+    }
+
+    void throwIfViolated() {
+        if (violation != null) {
+            throw new AssertionError(violation);
+        }
+    }
+
+    void countIf(boolean isReached, GraphPath path) {
+        if (isReached) {
+            reached.add(path);
+        }
+    }
+
+    void count(GraphPath path) {
+        reached.add(path);
+    }
+
+    Set<GraphPath> reachedPaths() {
+        return reached;
+    }
+
+    /** Ends all outages and fixes all broken functions. */
+    void repair() {
+        isRepaired = true;
+    }
+
+    boolean isRepaired() {
+        return isRepaired;
+    }
+
+    Collection<Run> runs() {
+        return runs.values();
+    }
+
+    Run runOf(Plan plan) {
+        return runs.computeIfAbsent(plan.run(), name -> new Run(name, plan.level(), graphOf(plan.level())));
+    }
+
+    /** Returns an operation, or null if no function has been evaluated for it. */
+    Operation findOperation(String id) {
+        return operations.get(id);
+    }
+
+    Operation operationOf(Plan plan, Step step, Task task, String item) {
+        return operations.computeIfAbsent(Operation.idOf(plan.run(), step, task, item, plan.pass()), id -> {
+            Operation operation = new Operation(id, runOf(plan), step, task, plan.pass());
+            operation.isRefused = dice("refusal " + id).chance(refusalRate * scaleFor(step));
+            operation.run.operations.add(operation);
+            return operation;
+        });
+    }
+
+    /** Scales a failure rate, so that a large fan-out has a chance to complete. */
+    static double scaleFor(Step step) {
+        return step.items.size() >= GraphGenerator.LARGE_FAN_OUT ? 0.1 : 1;
+    }
+
+    /** Returns the result of the condition of a step or branch, which is the same for each evaluation in a pass. */
+    boolean holdsCondition(String subject) {
+        return dice("condition " + subject).chance(0.6);
+    }
+
+    String choiceOf(String run, Step step, int pass) {
+        if (step.shape == Shape.LOOP_END) {
+            return step.targets.get(pass < step.passLimit ? 0 : 1);
+        }
+        return dice("choice " + visitOf(run, step, pass)).pick(step.targets);
+    }
+
+    static String visitOf(String run, Step step, int pass) {
+        return run + "." + step.name + "@" + pass;
+    }
+
+    /** Makes some user functions throw, either for their first evaluations or until the repair. */
+    void throwIfPlanned(Step step, String site) {
+        Dice dice = dice("throw " + site);
+        if (!isRepaired
+                && dice.chance(throwRate * scaleFor(step))
+                && evaluations.merge(site, 1, Integer::sum) <= dice.pick(List.of(1, 1, 2, Integer.MAX_VALUE))) {
+            count(GraphPath.USER_FUNCTION_THREW);
+            throw new PlannedFailure();
+        }
+    }
+
+    int addToTrail(Plan plan, String subject, int signal) {
+        trails.add(new Kept(plan.trail(), subject, signal));
+        return trails.size() - 1;
+    }
+
+    List<Kept> trailOf(Plan plan) {
+        List<Kept> trail = new ArrayList<>();
+        for (int index = plan.trail(); index >= 0; index = trails.get(index).previous()) {
+            trail.add(trails.get(index));
+        }
+        return trail;
+    }
+
+    void onEvaluated(Operation operation) {
+        Run run = operation.run;
+        SagaProgress stored = run.progress();
+        if (!operation.isEvaluated && run.id != null) {
+            boolean isLeavingStep = run.state.flowOrEmpty().detour() != null
+                    && stored.step().equals(operation.step.name)
+                    && run.plan().pass() == operation.pass;
+            require(
+                    (stored.undoBecause().isEmpty() && !isLeavingStep) || run.mayBeRerouted(),
+                    "Nothing may start after a failure has been stored",
+                    operation,
+                    run);
+        }
+        operation.isEvaluated = true;
+    }
+
+    /** Records that a call, a request or the start of a child has arrived. */
+    void onArrival(Operation operation) {
+        if (operation.hasArrived) {
+            return;
+        }
+        operation.hasArrived = true;
+        if (operation.step.shape == Shape.FOR_EACH && !operation.run.isOverriddenAt(operation.step.name)) {
+            long open = operation.run.operations.stream()
+                    .filter(other -> other.step.equals(operation.step) && other.pass == operation.pass)
+                    .filter(other -> other.hasArrived && !other.isAnswered)
+                    .count();
+            countIf(open > 1 && open == operation.step.concurrency, GraphPath.CONCURRENCY_LIMIT_REACHED);
+            require(open <= operation.step.concurrency, "The concurrency limit must hold", operation, open);
+        }
+    }
+
+    void onCall(Operation operation, String key) {
+        onArrival(operation);
+        require(
+                operation.key == null || operation.key.equals(key) || operation.run.mayBeRerouted(),
+                "All attempts in one pass must have the same key",
+                operation);
+        operation.key = key;
+        Operation owner = byKey.computeIfAbsent(key, any -> operation);
+        require(
+                owner.equals(operation) || operation.run.mayBeRerouted(),
+                "Each pass and item must have its own key",
+                operation,
+                owner);
+        countIf(operation.effectNumber > 0, GraphPath.CALL_REPEATED_AFTER_EFFECT);
+    }
+
+    /** Applies a call, unless the service has seen its key before or has been told to cancel it. */
+    void applyCall(Operation operation, String key) {
+        if (operation.effectNumber == 0 && !operation.isRefused) {
+            if (compensations.containsKey(key)) {
+                count(GraphPath.CALL_ARRIVED_AFTER_ITS_COMPENSATION);
+            } else {
+                onEffect(operation);
+            }
+        }
+    }
+
+    void onEffect(Operation operation) {
+        require(
+                operation.effectNumber == 0 || operation.run.mayBeRerouted(),
+                "A step must take effect only once in a pass",
+                operation);
+        operation.effectNumber = ++effectCount;
+        countIf(operation.pass > 1 && operation.step.isInLoop, GraphPath.EFFECT_IN_LATER_PASS);
+    }
+
+    /**
+     * Applies a compensation.
+     *
+     * @param latest the operation of the compensated task and item, but in the pass at which the plan is now
+     * @param identity the idempotency key of a call, or a unique text for a request that an entity has committed
+     */
+    void onCompensation(Operation latest, String originalKey, String identity) {
+        Run run = latest.run;
+        String earlier = compensations.putIfAbsent(originalKey, identity);
+        if (earlier != null) {
+            require(earlier.equals(identity), "A compensation must take effect only once", latest);
+            return;
+        }
+        require(!byKey.containsKey(identity), "A compensation must have its own key", latest);
+        byKey.put(identity, latest);
+        Operation original = latest.task.kind() == Kind.CALL ? byKey.get(originalKey) : findLatestEffect(latest);
+        if (original == null || !original.isInEffect()) {
+            countIf(latest.task.undoesEvenIfUnknown(), GraphPath.COMPENSATED_WITHOUT_KNOWN_EFFECT);
+            require(
+                    latest.task.undoesEvenIfUnknown() || run.skippedSteps.contains(latest.step.name),
+                    "Only what has taken effect may be compensated",
+                    latest,
+                    run);
+            return;
+        }
+        require(isSameTaskAndItem(original, latest), "A compensation must get the key of its own call", latest);
+        original.isCompensated = true;
+        countIf(original.step.shape == Shape.FOR_EACH, GraphPath.ITEM_COMPENSATED);
+        countIf(original.step.items.size() >= GraphGenerator.LARGE_FAN_OUT, GraphPath.LARGE_FAN_OUT_COMPENSATED);
+        requireReverseOrder(original);
+    }
+
+    private void requireReverseOrder(Operation compensated) {
+        Run run = compensated.run;
+        for (Operation other : run.operations) {
+            boolean isLater = other.effectNumber > compensated.effectNumber && !other.step.equals(compensated.step);
+            if (isLater && other.isInEffect() && other.task.undoKind() != null) {
+                require(
+                        run.isOverriddenAt(other.step.name),
+                        "Steps must be compensated in reverse order",
+                        compensated,
+                        other);
+            }
+        }
+    }
+
+    private static Operation findLatestEffect(Operation latest) {
+        return latest.run.operations.stream()
+                .filter(other -> isSameTaskAndItem(other, latest) && other.isInEffect())
+                .reduce((first, second) -> second)
+                .orElse(null);
+    }
+
+    private static boolean isSameTaskAndItem(Operation first, Operation second) {
+        return second.id.startsWith(first.id.substring(0, first.id.lastIndexOf('#') + 1));
+    }
+}
