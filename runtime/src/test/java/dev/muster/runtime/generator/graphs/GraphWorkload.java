@@ -33,6 +33,7 @@ import java.util.stream.IntStream;
  * in the middle; a period without faults, after which each run must have finished or be listed as stuck; and the repair,
  * after which each must finish.
  */
+@SuppressWarnings("FutureReturnValueIgnored") // Any request may be rejected or lost; the ledger sees what happens.
 final class GraphWorkload {
     private static final Duration MAX_TIME_TO_FINISH = Duration.ofHours(12);
     private static final List<Integer> DELAYS_MILLIS = List.of(0, 5, 20, 50, 200, 1000, 3000, 20_000, 65_000);
@@ -186,7 +187,7 @@ final class GraphWorkload {
         return true;
     }
 
-    @SuppressWarnings({"FutureReturnValueIgnored", "unchecked"}) // The callback cannot fail; see send for the cast.
+    @SuppressWarnings("unchecked") // The signal is a request to the workflow of its level.
     private void signal(int level, String id, int type, Run run) {
         Step current = run == null ? null : run.graph.find(run.progress().step());
         SentSignal signal = new SentSignal(id, type, run, current == null || !current.signals.containsKey(type));
@@ -209,7 +210,6 @@ final class GraphWorkload {
         return app.entity((Class<Root>) GraphWorkflow.TYPES.get(level), id).ask(request);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The request may be rejected or lost.
     private void countOnReply(CompletionStage<?> reply, GraphPath path) {
         reply.thenRun(() -> ledger.count(path));
     }
