@@ -7,6 +7,7 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.behavior.StepResults.Result;
 import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.saga.FanOutState;
 import dev.muster.sharding.saga.ParentLink;
 import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.SagaPhase;
@@ -87,12 +88,23 @@ public final class WorkflowRepairs<P> {
         }
         LOG.info("Workflow {} is skipping step [{}] on request", context.name(), step);
         saga.addHistoryEntry("skip requested for [" + step + "]", context.nowMillis());
+        if (definition != null && definition.branches() != null && isStuckBeforeAnyAction()) {
+            // Records that no branch has run, so that none has to be compensated.
+            saga.setFlow(saga.flow()
+                    .withFanOut(step, FanOutState.notStarted(saga.flow().passOf(step), List.of())));
+        }
         if (definition == null && isWholeStep && transition.hasActiveBranches()) {
             transition.abandonBranches();
         } else {
             skipped.forEach(run -> run.saga().onStepSucceeded(run.progress().turn(), context.nowMillis()));
         }
         return transition.toWrite().thenReply(context::statusOf);
+    }
+
+    private boolean isStuckBeforeAnyAction() {
+        return progress.phase() == SagaPhase.RUNNING
+                && progress.awaited() == AwaitedInput.RETRY
+                && !progress.isUnclear();
     }
 
     /** Returns the runs that the name of the current step, or the path of one of its branches, refers to. */
