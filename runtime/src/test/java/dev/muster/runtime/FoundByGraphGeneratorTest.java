@@ -44,6 +44,18 @@ class FoundByGraphGeneratorTest {
         }
     }
 
+    public static final class Shipment extends Workflow<Shipment, Plan> {
+        Shipment() {
+            forEach("pack", Shipment::failToListItems, item -> item, (plan, item) -> nothing())
+                    .undo((plan, item) -> nothing());
+            step("send", plan -> refuse("no carrier"));
+        }
+
+        private static List<String> failToListItems(Plan plan) {
+            throw new IllegalStateException("no items in " + plan);
+        }
+    }
+
     private static Node.Builder expenses(Predicate<Plan> needsApproval) {
         return Node.named("shop").entity(Expense.class, () -> new Expense(needsApproval));
     }
@@ -61,6 +73,18 @@ class FoundByGraphGeneratorTest {
         return app.run().cluster().runningNodes().stream()
                 .flatMap(node -> node.stuckWorkflows().findByType(type, app.now()).keySet().stream())
                 .toList();
+    }
+
+    @Test
+    void a_fan_out_that_was_skipped_before_any_item_started_has_nothing_to_compensate() {
+        try (ApplicationKit app = ApplicationKit.of(Node.named("shop").entity(Shipment.class, Shipment::new), 1)) {
+            app.entity(Shipment.class, "1").await(Shipment.start(new Plan(0)));
+
+            Phase phase =
+                    app.entity(Shipment.class, "1").await(Shipment.skip("pack")).phase();
+
+            assertThat(phase).isEqualTo(Phase.UNDONE);
+        }
     }
 
     @ParameterizedTest
