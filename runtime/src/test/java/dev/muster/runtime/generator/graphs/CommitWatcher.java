@@ -108,6 +108,7 @@ final class CommitWatcher {
         if (run.level > 0) {
             Operation start = ledger.findOperation(run.name);
             start.child = run;
+            run.isUndoRequested |= start.run.isFailing();
             ledger.onArrival(start);
             start.isAnswered |= state.progress().isFinished();
         }

@@ -55,6 +55,10 @@ final class Run {
         return id != null && !progress().isFinished();
     }
 
+    boolean isFailing() {
+        return !progress().undoBecause().isEmpty() || state.flowOrEmpty().detour() != null;
+    }
+
     boolean isOverriddenAt(String step) {
         return skippedSteps.contains(step) || waivedSteps.contains(step);
     }
