@@ -230,7 +230,7 @@ class WorkflowControlFlowTest {
         flow.kit.advance(ofSeconds(220));
         int length = flow.kit.state().toString().length();
 
-        flow.kit.advance(ofSeconds(180));
+        flow.kit.advance(Duration.ofMinutes(3));
 
         assertThat(flow.kit.ask(Scripted.describeRun()).reply().pass()).isEqualTo(201);
         assertThat(flow.kit.state().toString()).hasSize(length);

@@ -75,9 +75,10 @@ public final class WorkflowRepairs<P> {
             return reject("cannot skip [" + step + "], because only that step can choose the next one");
         }
         boolean isWholeStep = step.equals(progress.step());
+        boolean skipsOnlyStuck = isWholeStep && runs.size() > 1;
         List<? extends StepRun<P>> skipped = runs.stream()
                 .filter(run -> definition == null
-                        || (isWholeStep && runs.size() > 1
+                        || (skipsOnlyStuck
                                 ? run.progress().isStuck()
                                 : run.saga().canSkipStep()))
                 .toList();

@@ -68,7 +68,9 @@ class PatchLogTest {
             String committed = textOf((StoredState)
                     PatchedState.read(() -> Optional.of(record), this::replay).orElseThrow());
             assertThat(acknowledged).as("seed %d", seed).allMatch(committed::startsWith);
-            assertThat(record.checkpoint() != null || journal.isEmpty()).as("seed %d", seed).isTrue();
+            assertThat(record.checkpoint() != null || journal.isEmpty())
+                    .as("seed %d", seed)
+                    .isTrue();
         }
     }
 
@@ -107,7 +109,7 @@ class PatchLogTest {
             String next = text + random.nextInt(1000) + ",";
             CompletableFuture<?> write;
             if (log != null && !log.hasEnded()) {
-                write = log.append(stateOf(next), FollowUp.values()[Math.max(0, random.nextInt(6) - 3)]);
+                write = log.append(stateOf(next), List.of(FollowUp.values()).get(Math.max(0, random.nextInt(6) - 3)));
             } else {
                 write = random.nextBoolean() ? openLog().start(stateOf(next)) : writeRecord(stateOf(next));
             }
@@ -144,11 +146,13 @@ class PatchLogTest {
 
         @Override
         public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId) {
-            return CompletableFuture.runAsync(() -> journalFence = this, steps::add).thenApply(fenced -> List.of());
+            return CompletableFuture.runAsync(() -> journalFence = this, steps::add)
+                    .thenApply(fenced -> List.of());
         }
 
         @Override
-        public CompletableFuture<Long> replay(long fromSequenceNr, Consumer<PersistentRepr> consumer, CompletableFuture<?> applied) {
+        public CompletableFuture<Long> replay(
+                long fromSequenceNr, Consumer<PersistentRepr> consumer, CompletableFuture<?> applied) {
             return CompletableFuture.supplyAsync(() -> PatchLogTest.this.replay(fromSequenceNr, consumer), steps::add);
         }
 

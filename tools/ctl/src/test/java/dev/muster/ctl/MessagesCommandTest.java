@@ -93,11 +93,11 @@ class MessagesCommandTest {
 
         public record Close() implements Request<Sender, Void> {}
 
-        public record Read() implements Request<Sender, Lines> {}
+        public record ReadLog() implements Request<Sender, Lines> {}
 
         public Sender() {
             super(new Lines(List.of()));
-            on(Read.class, read -> reply(state()));
+            on(ReadLog.class, read -> reply(state()));
             on(Close.class, close -> forget().thenDone());
             on(
                     Send.class,
@@ -402,7 +402,7 @@ class MessagesCommandTest {
     }
 
     private static List<String> noted(String id) {
-        return first.entity(Sender.class, id).await(new Sender.Read()).lines();
+        return first.entity(Sender.class, id).await(new Sender.ReadLog()).lines();
     }
 
     private static List<String> received(String id) {
