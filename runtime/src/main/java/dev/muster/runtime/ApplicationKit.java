@@ -7,10 +7,15 @@ import dev.muster.runtime.kit.SeedRun;
 import dev.muster.runtime.kit.TraceFormat;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Feed;
 import dev.muster.sharding.InjectedFault;
+import dev.muster.sharding.Topic;
 import dev.muster.sharding.simulation.SimulatedCluster;
 import dev.muster.sharding.simulation.StoredEntity;
 import dev.muster.sharding.simulation.Trace;
+import dev.muster.sharding.subscription.EntityTopic;
+import dev.muster.sharding.subscription.TopicEntity;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -147,6 +152,20 @@ public final class ApplicationKit implements AutoCloseable {
      */
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
         return new GuardedRef<>(run, run.requireOpenCluster().testNode().entity(type, id));
+    }
+
+    /**
+     * Returns the live events of one entity, as {@link Node#eventsOf(Class, String)} does. Subscribers are called on the
+     * test's thread while the application runs.
+     */
+    public <E extends EventSourcedEntity<E, S, V>, S, V> Feed<V> eventsOf(Class<E> type, String id) {
+        return run.requireOpenCluster().testNode().eventsOf(type, id);
+    }
+
+    /** Returns a topic, as {@link Node#topic} does. Subscribers are called on the test's thread while the application runs. */
+    public <T> Topic<T> topic(String name, Class<T> type) {
+        return EntityTopic.of(
+                name, type, id -> run.requireOpenCluster().testNode().entity(TopicEntity.class, id));
     }
 
     /**

@@ -38,12 +38,17 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Feed;
 import dev.muster.sharding.HotEntity;
 import dev.muster.sharding.ShardView;
 import dev.muster.sharding.Sharding;
+import dev.muster.sharding.Topic;
 import dev.muster.sharding.UnansweredMessages;
+import dev.muster.sharding.Update;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.subscription.EntityTopic;
+import dev.muster.sharding.subscription.TopicEntity;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -175,6 +180,28 @@ public final class Node implements AutoCloseable {
      */
     public <E extends EventSourcedEntity<E, S, V>, S, V> EntityEvents<V> eventsOf(Class<E> type) {
         return new EntityEvents<>(EventLog.of(components.system()), components.sharding(), type, Slices.ALL);
+    }
+
+    /**
+     * Returns the live events of one entity, from now or {@linkplain Feed#after(long) after a sequence number}. None is
+     * missing or repeated, unless an {@link Update.Gap} reports that events were deleted or the entity was erased.
+     *
+     * @throws IllegalArgumentException if the type is not registered with this node, or the id is invalid
+     */
+    public <E extends EventSourcedEntity<E, S, V>, S, V> Feed<V> eventsOf(Class<E> type, String id) {
+        return components.sharding().eventsOf(type, id);
+    }
+
+    /**
+     * Returns a topic, to publish or to subscribe. A topic exists as long as it is used, and need not be declared.
+     *
+     * @param name from 1 byte to 1 KiB of UTF-8
+     * @param type the class of the messages
+     * @throws IllegalArgumentException if the name is invalid, or values of the type cannot be serialized
+     * @throws IllegalStateException if the node was not started with {@link Builder#topics()}
+     */
+    public <T> Topic<T> topic(String name, Class<T> type) {
+        return EntityTopic.of(name, type, id -> entity(TopicEntity.class, id));
     }
 
     /**
@@ -755,6 +782,15 @@ public final class Node implements AutoCloseable {
          */
         public Builder coordination() {
             declarations = declarations.withCoordination();
+            return this;
+        }
+
+        /**
+         * Enables {@linkplain Node#topic topics}. They are spread over the nodes that enable them, like the entities of one
+         * more type, and need no store. Off by default.
+         */
+        public Builder topics() {
+            declarations = declarations.withTopics();
             return this;
         }
 

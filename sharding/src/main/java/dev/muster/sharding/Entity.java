@@ -5,7 +5,10 @@ import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.PipeCalls;
 import dev.muster.sharding.behavior.PipeSink;
 import dev.muster.sharding.behavior.SideEffectCollector;
+import dev.muster.sharding.subscription.EntityTopic;
+import dev.muster.sharding.subscription.TopicEntity;
 import dev.muster.sharding.threads.Drainable;
+import dev.muster.sharding.watch.UpdateLog;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
@@ -58,6 +61,9 @@ public abstract class Entity<E extends Entity<E>> {
         timers = new BehaviorTimers<>(behavior.sideEffects());
         if (this instanceof Drainable drainable) {
             behavior.setDrainable(drainable);
+        }
+        if (this instanceof UpdateLog.Owner topic) {
+            behavior.initDurableState(topic.newLog());
         }
     }
 
@@ -244,6 +250,18 @@ public abstract class Entity<E extends Entity<E>> {
      */
     protected final <T extends Entity<T>> EntityRef<T> entity(Class<T> type, String id) {
         return behavior.reference(type, id);
+    }
+
+    /**
+     * Returns a topic. What a handler publishes to it is sent after the handler's write has committed.
+     *
+     * @param name from 1 byte to 1 KiB of UTF-8
+     * @throws IllegalArgumentException if the name is invalid, or values of the type cannot be serialized
+     * @throws IllegalStateException if topics are not enabled on this node, or if called in the constructor
+     */
+    // Not final, because an existing subclass may already declare this method.
+    protected <T> Topic<T> topic(String name, Class<T> type) {
+        return EntityTopic.of(name, type, id -> entity(TopicEntity.class, id));
     }
 
     /**

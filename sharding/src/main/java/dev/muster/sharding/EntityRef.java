@@ -3,6 +3,7 @@ package dev.muster.sharding;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
 
 /**
  * A reference to one entity, through which you send it requests. It works wherever in the cluster the entity runs, and
@@ -95,6 +96,31 @@ public interface EntityRef<E extends Entity<E>> {
      */
     default OnceRef<E> once(String key, Instant firstTried) {
         throw new UnsupportedOperationException("this EntityRef does not support once(...)");
+    }
+
+    /**
+     * Returns a publisher that sends a query, and sends it again whenever its reply may have changed. The entity needs no
+     * code for this.
+     *
+     * <pre>{@code
+     * Flow.Publisher<Status> status = node.entity(Order.class, "17").watch(new Order.GetStatus());
+     * }</pre>
+     *
+     * <p>A subscriber first gets the current reply, and then each different one. Replies reflect only committed writes and
+     * never go back in time, but a subscriber that is slower than the changes skips to the newest. The subscription
+     * survives hand-offs, failovers and releases, and keeps the entity in memory. All subscribers on a node share one
+     * connection to the entity and get the same objects, which they must not modify. They are called as described at
+     * {@link Feed}.
+     *
+     * <p>The subscription fails with {@link RequestRejected} if the handler rejects the query, replies with null, defers
+     * its reply, or would write, send or schedule anything; nothing is done in that case. It fails with
+     * {@link EntityFailed} if the handler throws. Muster cannot see a handler change the entity's fields, so watch only
+     * requests that do not.
+     *
+     * @throws UnserializableMessage if the query cannot be encoded
+     */
+    default <R> Flow.Publisher<R> watch(Request<E, R> query) {
+        throw new UnsupportedOperationException("this EntityRef does not support watch(...)");
     }
 
     /**

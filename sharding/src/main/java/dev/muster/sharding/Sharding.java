@@ -16,8 +16,10 @@ import dev.muster.sharding.routing.EntityRegion;
 import dev.muster.sharding.routing.ShardedOutboxSender;
 import dev.muster.sharding.routing.ShardedRef;
 import dev.muster.sharding.routing.ShardingNode;
+import dev.muster.sharding.startup.StoreEventHistory;
 import dev.muster.sharding.storage.RebuildLimiter;
 import dev.muster.sharding.storage.StoredDeliveryState;
+import dev.muster.sharding.watch.EventHistory;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +48,8 @@ public final class Sharding implements AutoCloseable {
      * Provides the entities on a node with references to other entities, the system clock and the stuck-workflow
      * registry.
      */
-    private record NodeReferences(Map<Class<?>, EntityRegion> regions, StuckWorkflows stuckWorkflows)
+    private record NodeReferences(
+            Map<Class<?>, EntityRegion> regions, StuckWorkflows stuckWorkflows, EventHistory eventHistory)
             implements EntityEnvironment {
         @Override
         public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> type, String id, EntityBehavior sender) {
@@ -87,7 +90,7 @@ public final class Sharding implements AutoCloseable {
         ShardingNode node = ShardingNode.start(system.classicSystem());
         Map<Class<?>, EntityRegion> regions = new ConcurrentHashMap<>();
         StuckWorkflows stuck = new StuckWorkflows();
-        EntityEnvironment environment = new NodeReferences(regions, stuck);
+        EntityEnvironment environment = new NodeReferences(regions, stuck, StoreEventHistory.of(system));
         RebuildLimiter rebuildLimiter = new RebuildLimiter();
         OutboxSender outboxSender = new ShardedOutboxSender(node);
         for (EntityType<?> type : types) {
@@ -122,6 +125,16 @@ public final class Sharding implements AutoCloseable {
      */
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
         return ShardedRef.forExternalCaller(requireRegion(regions, type), requireValidId(id));
+    }
+
+    /**
+     * Returns the live events of one entity. This sends nothing until something subscribes.
+     *
+     * @throws IllegalArgumentException if the type is not registered with this node, or the id is invalid
+     */
+    public <E extends EventSourcedEntity<E, S, V>, S, V> Feed<V> eventsOf(Class<E> type, String id) {
+        return ShardedRef.forExternalCaller(requireRegion(regions, type), requireValidId(id))
+                .events();
     }
 
     /**

@@ -84,6 +84,7 @@ public final class NodeConfig {
         roles.add(MessageRoles.STORED_MESSAGES);
         roles.add(MessageRoles.STORED_TRACES);
         roles.add(MessageRoles.WORKFLOW_GRAPHS);
+        roles.add(MessageRoles.WATCHES);
         roles.add(Consumers.STRIPES_ROLE);
         roles.add(Consumers.SKIPS_ROLE);
         roles.add(AdminRoutes.ROLE);

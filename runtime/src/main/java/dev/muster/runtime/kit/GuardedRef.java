@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
 
 /**
  * The reference that a test gets from the kit. The test can keep it, so each use checks again that the kit is open,
@@ -74,6 +75,15 @@ public final class GuardedRef<E extends Entity<E>> implements EntityRef<E> {
     public void tell(Request<E, ?> request) {
         requireUsable();
         target.tell(request);
+    }
+
+    @Override
+    public <R> Flow.Publisher<R> watch(Request<E, R> query) {
+        Flow.Publisher<R> replies = target.watch(query);
+        return subscriber -> {
+            requireUsable();
+            replies.subscribe(subscriber);
+        };
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.muster.runtime.TlsSettings;
 import dev.muster.runtime.consumer.ConsumerDefinition;
 import dev.muster.runtime.web.Routes;
 import dev.muster.sharding.EntityType;
+import dev.muster.sharding.subscription.TopicEntity;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -81,6 +82,12 @@ public record NodeDeclarations(
 
     public NodeDeclarations withCoordination() {
         return new NodeDeclarations(settings, tls, dataSource, entityTypes, consumers, true, routes);
+    }
+
+    public NodeDeclarations withTopics() {
+        return entityTypes.stream().anyMatch(type -> type.type() == TopicEntity.class)
+                ? this
+                : withEntityType(EntityType.of(TopicEntity.class, TopicEntity::new));
     }
 
     public NodeDeclarations withRoutes(BiConsumer<Node, Routes> newRoutes) {

@@ -37,6 +37,7 @@ import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.release.ReleaseContract;
 import dev.muster.sharding.release.ReleaseManager;
 import dev.muster.sharding.startup.StoreChecks;
+import dev.muster.sharding.startup.StoreEventHistory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -211,6 +212,7 @@ public final class NodeStartup {
         NodeSettings.Hosting hosting = settings.hosting();
         Sharding sharding = resources.add(
                 Sharding.start(system, plan.types(), new ShardingSettings(hosting.shards(), hosting.movesAtOnce())));
+        StoreEventHistory.of(system).setStore(() -> StoreReaders.openView(system));
         this.releaseManager =
                 new ReleaseManager(system.classicSystem(), plan.protocol().hash());
 

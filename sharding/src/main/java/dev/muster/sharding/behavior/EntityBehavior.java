@@ -6,8 +6,10 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.codec.ReleaseMismatchException;
 import dev.muster.sharding.codec.UpcastRegistry;
+import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.delivery.DeliveryEntry;
 import dev.muster.sharding.threads.Drainable;
+import dev.muster.sharding.watch.UpdateLog;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -217,6 +219,39 @@ public final class EntityBehavior {
     /** Runs the handler of a request that has no idempotency key, and returns its outputs. */
     public List<BehaviorOutput> receive(Object request) {
         return commitIfEmpty(runUserCode(() -> interpret(runHandler(request))));
+    }
+
+    /**
+     * Runs the handler of a watched query, and returns its reply, rejection or failure. If the handler asks for anything
+     * else, that is discarded and the query is rejected.
+     */
+    public BehaviorOutput evaluateQuery(Object request) {
+        List<BehaviorOutput> outputs = runUserCode(() -> interpret(runHandler(request)));
+        BehaviorOutput last = outputs.get(outputs.size() - 1);
+        String problem = null;
+        if (pendingWrite != null) {
+            discardPendingWrite();
+            problem = "would write";
+        } else if (outputs.size() > 1) {
+            pendingPipes -= PendingWrite.countPipes(outputs);
+            problem = "would send a message, or start a timer or a pipe";
+        } else if (last instanceof BehaviorOutput.DeferReply) {
+            problem = "would defer its reply";
+        } else if (last instanceof BehaviorOutput.Reply reply && reply.value() == null) {
+            problem = "replied with null, which a subscriber cannot receive; reply with an Optional";
+        }
+        return problem == null ? last : rejectQuery(request, problem);
+    }
+
+    /** Returns the rejection of a request that is not fit to be watched. */
+    public BehaviorOutput rejectQuery(Object request, String problem) {
+        return new BehaviorOutput.Reject(WireNames.displayName(request.getClass()) + " cannot be watched, because "
+                + handlers.typeName() + " [" + id + "] " + problem + ". Nothing was done");
+    }
+
+    /** Returns the log of a topic, or null for any other entity. */
+    public @Nullable UpdateLog topicLog() {
+        return state instanceof UpdateLog log ? log : null;
     }
 
     /**

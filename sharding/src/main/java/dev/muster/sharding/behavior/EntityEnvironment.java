@@ -4,6 +4,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.ReplyTo;
+import dev.muster.sharding.watch.EventHistory;
 import java.time.Instant;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,11 @@ public interface EntityEnvironment {
     /** Returns the registry of stuck workflows. */
     default StuckWorkflows stuckWorkflows() {
         return new StuckWorkflows();
+    }
+
+    /** Returns the source of stored events for followers that are behind. */
+    default EventHistory eventHistory() {
+        return EventHistory.NONE;
     }
 
     /**

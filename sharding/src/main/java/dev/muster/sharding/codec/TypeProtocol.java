@@ -269,6 +269,12 @@ public final class TypeProtocol {
         return requests.getByWireName(encoded).type();
     }
 
+    /** Returns whether a request's reply type is {@code Void}. */
+    public boolean hasVoidReply(Class<?> request) {
+        Class<?> reply = requests.getByClass(request).reply().type().getRawClass();
+        return reply == Void.class || KotlinClass.isUnit(reply);
+    }
+
     public Cbor encodeReply(Class<?> request, @Nullable Object reply) {
         return requests.getByClass(request).reply().encode(reply);
     }

@@ -284,11 +284,11 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         return shard.deliveryProgress();
     }
 
-    /** An entity with a running timer always counts as just used, because passivation would cancel the timer. */
+    /** An entity with a running timer or a watcher always counts as just used, because passivation would end those. */
     @Override
     public long lastUsedNanos() {
         EntityInstance current = instance;
-        return current != null && current.hasTimers() ? entities.coarseNanos() : lastUsedNanos;
+        return current != null && (current.hasTimers() || current.isWatched()) ? entities.coarseNanos() : lastUsedNanos;
     }
 
     /** Restarts the idle timeout. Called when a timer ends. */

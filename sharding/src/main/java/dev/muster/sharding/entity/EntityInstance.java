@@ -9,6 +9,7 @@ import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.WriteBlockedException;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.ReleaseMismatchException;
+import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.entity.RunningTimers.TimerFired;
 import dev.muster.sharding.observation.EntityStep.Result;
@@ -17,6 +18,7 @@ import dev.muster.sharding.request.OutboxMessageKey;
 import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.request.WatchKey;
 import dev.muster.sharding.storage.EntityStorage;
 import java.util.List;
 import java.util.function.Function;
@@ -66,6 +68,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     private @Nullable MessageRelay relay;
 
     private @Nullable DeferredReplies deferredReplies;
+
+    /** Null unless a node has polled the entity in the last few seconds. */
+    private @Nullable Watchers watchers;
     /** The activation's count of erasures when this instance was created. */
     private final int earlierErasures;
     /** Whether the latest input was an outbox message, a reply to one, or a reminder. These have their own backoff. */
@@ -190,7 +195,50 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
                 : behavior.receive(request);
     }
 
+    /** Answers or parks an admitted poll. */
+    void handlePoll(RequestDelivery delivery, WatchKey key, Object request) {
+        if (watchers == null) {
+            watchers = new Watchers(this, entities.typeContext());
+        }
+        watchers.onPoll(delivery, key, request);
+    }
+
+    void onWatchersCommand(Watchers.Command command) {
+        if (command.target() == watchers && !command.target().perform(command)) {
+            watchers = null;
+        }
+    }
+
+    /** Runs the handler of a watched query. A failure does not restart the entity, because a query changes nothing. */
+    BehaviorOutput evaluateQuery(Object request) {
+        BehaviorOutput output = behavior.evaluateQuery(request);
+        if (deferredReplies != null) {
+            deferredReplies.returnUnsentReplies();
+        }
+        if (output instanceof BehaviorOutput.Fail fail) {
+            entities.counters().failures.increment();
+            LOG.warn(
+                    "{} failed to answer the watched query [{}]",
+                    activation.label(),
+                    WireNames.displayName(request.getClass()),
+                    fail.cause());
+        }
+        return output;
+    }
+
+    long lastSequenceNr() {
+        return storage.lastSequenceNr();
+    }
+
+    /** Returns whether a node is watching the entity. Thread safe; the result may be stale. */
+    boolean isWatched() {
+        return watchers != null;
+    }
+
     void onWriteCommitted() {
+        if (watchers != null) {
+            watchers.onWriteCommitted();
+        }
         if (relay != null) {
             relay.tracker().onWriteCommitted();
             relay.removeResolvedFailures();
@@ -271,6 +319,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         }
         if (timers != null) {
             timers.cancelAll();
+        }
+        if (watchers != null) {
+            watchers.close();
         }
     }
 
@@ -442,6 +493,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         if (failure != null) {
             throw new EntityFailure(activation, failure);
         }
+        if (watchers != null) {
+            watchers.onChanged();
+        }
     }
 
     /**
@@ -493,6 +547,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         }
         encodedWrite = null;
         observation.recordWriteSize(encoded.bytes());
+        if (watchers != null) {
+            watchers.onWriteStarted(encoded.journalEntries());
+        }
         if (relay == null) {
             encoded.startAction().run();
         } else {

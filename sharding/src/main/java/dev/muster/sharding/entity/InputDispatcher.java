@@ -8,6 +8,7 @@ import dev.muster.sharding.observation.TraceContext;
 import dev.muster.sharding.request.OutboxMessageKey;
 import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.request.SettlementQueryKey;
+import dev.muster.sharding.request.WatchKey;
 import java.util.List;
 
 /**
@@ -42,6 +43,8 @@ final class InputDispatcher {
             onTimer(instance, timerFired);
         } else if (input instanceof Piped piped) {
             onPipeResult(instance, piped);
+        } else if (input instanceof Watchers.Command command) {
+            instance.onWatchersCommand(command);
         } else if (input instanceof RepairCommand command) {
             repairs.run(instance, command);
         } else {
@@ -78,6 +81,10 @@ final class InputDispatcher {
             if (delivery.key() instanceof SettlementQueryKey) {
                 storeDeliveryProgress(instance); // The receiver may be waiting to be erased, and will ask again.
             }
+            return;
+        }
+        if (delivery.key() instanceof WatchKey key) {
+            instance.handlePoll(delivery, key, request);
             return;
         }
         if (delivery.key() instanceof OutboxMessageKey key

@@ -10,6 +10,7 @@ import dev.muster.sharding.request.OutboxMessageKey;
 import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.request.SettlementQueryKey;
+import dev.muster.sharding.request.WatchKey;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,9 @@ final class RequestAdmission {
                 delivery.replyTo().fail(ReplyStatus.REJECTED, "not yet");
             }
             return null;
+        }
+        if (delivery.key() instanceof WatchKey && delivery.request() instanceof EncodedValue query) {
+            return query.equals(WatchKey.NO_QUERY) ? query : decodeOrReject(delivery, query);
         }
         String overloadReason = instance.behavior().overloadReason();
         if (overloadReason != null) {

@@ -186,7 +186,8 @@ public final class AskRegistry implements Extension {
     /** Returns a future that completes when all currently pending asks have succeeded or failed. */
     public synchronized CompletableFuture<?> whenCurrentAsksComplete() {
         sweep();
-        return CompletableFuture.allOf(longRunning.toArray(CompletableFuture[]::new));
+        return CompletableFuture.allOf(
+                longRunning.stream().filter(ask -> !ask.isPoll()).toArray(CompletableFuture[]::new));
     }
 
     public int remoteAskCount() {

@@ -1,4 +1,4 @@
 package dev.muster.sharding.request;
 
-/** A key that an entity uses to deduplicate a request, or to look up one of its outbox messages. */
-public sealed interface DeliveryKey permits IdempotencyKey, OutboxMessageKey, SettlementQueryKey {}
+/** A key that an entity uses to deduplicate a request, to look up an outbox message, or to answer a poll. */
+public sealed interface DeliveryKey permits IdempotencyKey, OutboxMessageKey, SettlementQueryKey, WatchKey {}

@@ -141,6 +141,11 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         return requestClass;
     }
 
+    /** Returns whether this is the poll of a subscription. Its reply is left encoded, and nobody waits for its end. */
+    public boolean isPoll() {
+        return requestClass == WatchKey.class;
+    }
+
     public Duration timeout() {
         return timeout;
     }
@@ -312,7 +317,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         recordReplySize(answer.value().size());
         Object value;
         try {
-            value = target.protocol().decodeReply(requestClass, answer.value());
+            value = isPoll() ? answer.value() : target.protocol().decodeReply(requestClass, answer.value());
         } catch (UnserializableMessage malformed) {
             fail(new UnserializableMessage(
                     target.protocol().name() + " [" + entityId + "] executed " + WireNames.displayName(requestClass)

@@ -135,6 +135,17 @@ public final class WireFields {
     }
 
     /** Reads a human-readable message. */
+    public static void write(WatchKey key, FrameWriter out) {
+        out.writeFixed64(key.feedId())
+                .writeFixed64(key.epoch())
+                .writeZigzag(key.position())
+                .writeVarint(key.isImmediate() ? 1 : 0);
+    }
+
+    public static WatchKey readWatchKey(FrameReader in) {
+        return new WatchKey(in.readFixed64(), in.readFixed64(), in.readZigzag(), in.readVarintAtMost(1) == 1);
+    }
+
     public static String readText(FrameReader in) {
         return in.readString(MAX_TEXT_BYTES);
     }

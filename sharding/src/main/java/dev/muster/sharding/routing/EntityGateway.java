@@ -8,6 +8,7 @@ import dev.muster.sharding.observation.EntityTypeObserver;
 import dev.muster.sharding.request.AskRegistry;
 import dev.muster.sharding.request.AskTarget;
 import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.subscription.Subscriptions;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +50,8 @@ public interface EntityGateway extends AskTarget {
     ShardingStats counters();
 
     TellRetrier tellRetrier();
+
+    Subscriptions subscriptions();
 
     /** Returns whether the node's lease is valid at this moment. */
     boolean hasLease();

@@ -16,6 +16,7 @@ import dev.muster.sharding.placement.ConsistentHashAllocation;
 import dev.muster.sharding.placement.ShardId;
 import dev.muster.sharding.request.AskRegistry;
 import dev.muster.sharding.request.PendingAsk;
+import dev.muster.sharding.subscription.Subscriptions;
 import dev.muster.sharding.threads.EntityThreads;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -215,6 +216,11 @@ public final class EntityRegion implements EntityGateway {
     @Override
     public AskRegistry asks() {
         return node.asks();
+    }
+
+    @Override
+    public Subscriptions subscriptions() {
+        return Subscriptions.of(node.system());
     }
 
     @Override

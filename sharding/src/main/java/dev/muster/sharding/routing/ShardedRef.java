@@ -3,6 +3,7 @@ package dev.muster.sharding.routing;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Feed;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Overloaded;
@@ -10,7 +11,9 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.OutboxTarget;
+import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.entity.Activation;
 import dev.muster.sharding.observation.ObservedActivity;
 import dev.muster.sharding.request.DeliveryKey;
@@ -18,14 +21,19 @@ import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.IdempotencyKey;
 import dev.muster.sharding.request.PendingAsk;
 import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.request.WatchKey;
+import dev.muster.sharding.subscription.Feeds;
+import dev.muster.sharding.subscription.PollTarget;
+import dev.muster.sharding.subscription.Subscriptions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
 /** An {@link EntityRef} that sends requests through the {@link ShardRouter} of the entity's shard. Thread safe. */
-public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, OutboxTarget {
+public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, OutboxTarget, PollTarget {
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
 
     private final EntityGateway gateway;
@@ -97,6 +105,42 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     @Override
     public OnceRef<E> once(String key, Instant firstTried) {
         return new IdempotentRef<>(this, gateway, new IdempotencyKey(key, firstTried.toEpochMilli()));
+    }
+
+    @Override
+    public <R> Flow.Publisher<R> watch(Request<E, R> query) {
+        return Feeds.watch(this, gateway.typeContext().encodeRequest(query), query.getClass());
+    }
+
+    /** Returns the entity's live events. Its type must be event sourced, with events of the type {@code V}. */
+    public <V> Feed<V> events() {
+        return Feeds.events(this);
+    }
+
+    @Override
+    public CompletableFuture<Cbor> poll(EncodedValue query, WatchKey key, Duration timeout) {
+        PendingAsk<Cbor> pending = gateway.asks().newAsk(gateway, id, WatchKey.class, timeout);
+        if (!pending.isFinished()) {
+            RequestDelivery delivery = new RequestDelivery(gateway.typeContext().typeName(), id, query, pending, key);
+            pending.setDelivery(delivery);
+            route.send(delivery, null);
+        }
+        return pending;
+    }
+
+    @Override
+    public Subscriptions subscriptions() {
+        return gateway.subscriptions();
+    }
+
+    @Override
+    public TypeProtocol protocol() {
+        return gateway.protocol();
+    }
+
+    @Override
+    public boolean isRolloutInProgress() {
+        return gateway.typeContext().rollout().isInProgress();
     }
 
     @Override

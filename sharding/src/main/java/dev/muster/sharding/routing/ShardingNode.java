@@ -18,6 +18,7 @@ import dev.muster.sharding.request.DeliveryKey;
 import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.IdempotencyKey;
 import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.request.WatchKey;
 import dev.muster.sharding.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.transport.OutboundStreams;
 import dev.muster.sharding.transport.StreamItem;
@@ -372,6 +373,9 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     @Override
     public boolean supportsKey(NodeId node, DeliveryKey key) {
         Set<String> roles = rolesOf(node);
+        if (key instanceof WatchKey) {
+            return hasRoleIfSelfHasIt(roles, MessageRoles.WATCHES);
+        }
         return key instanceof IdempotencyKey ? supportsIdempotencyKeys(roles) : supportsOutboxMessages(roles);
     }
 

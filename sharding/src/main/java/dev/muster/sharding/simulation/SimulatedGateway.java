@@ -14,6 +14,7 @@ import dev.muster.sharding.request.PendingAsk;
 import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.routing.EntityGateway;
 import dev.muster.sharding.routing.TellRetrier;
+import dev.muster.sharding.subscription.Subscriptions;
 import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -96,6 +97,11 @@ final class SimulatedGateway implements EntityGateway, EntityGateway.Route {
     @Override
     public AskRegistry asks() {
         return node.asks();
+    }
+
+    @Override
+    public Subscriptions subscriptions() {
+        return node.subscriptions();
     }
 
     @Override

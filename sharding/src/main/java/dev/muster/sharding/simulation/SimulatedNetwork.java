@@ -15,6 +15,7 @@ import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.request.SettlementQueryKey;
+import dev.muster.sharding.request.WatchKey;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -48,9 +49,16 @@ final class SimulatedNetwork {
             return delivery.key() instanceof SettlementQueryKey;
         }
 
+        boolean isPoll() {
+            return delivery.key() instanceof WatchKey;
+        }
+
         String describe() {
             if (isSettlementQuery()) {
                 return "a settlement query";
+            }
+            if (isPoll()) {
+                return "a poll for updates";
             }
             String request = String.valueOf(origin.protocol().decodeRequest((EncodedValue) delivery.request()));
             if (delivery.key() instanceof IdempotencyKey key) {
@@ -127,7 +135,7 @@ final class SimulatedNetwork {
                             ReplyStatus.NOT_OWNER, "no node has the entity type " + delivery.entityType()));
             return;
         }
-        if (!message.isSettlementQuery()) {
+        if (!message.isSettlementQuery() && !message.isPoll()) {
             cluster.trace().addMessage(Trace.Kind.REQUEST, message.sender(), delivery.label(), message::describe);
         }
         ReplyTo replyTo = message.correlationId() == 0
@@ -150,7 +158,7 @@ final class SimulatedNetwork {
             return;
         }
         transmitToSender(message, () -> {
-            if (!message.isSettlementQuery()) {
+            if (!message.isSettlementQuery() && !message.isPoll()) {
                 cluster.trace().addMessage(Trace.Kind.REPLY, replier, message.sender(), () -> describe(message, reply));
             }
             message.origin().asks().onRemoteReply(message.correlationId(), reply);

@@ -5,6 +5,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntityType;
+import dev.muster.sharding.Feed;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.behavior.EntityBehavior;
@@ -27,9 +28,12 @@ import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.routing.EntityGateway;
 import dev.muster.sharding.routing.ShardedRef;
 import dev.muster.sharding.storage.RebuildLimiter;
+import dev.muster.sharding.storage.StoredEvent;
+import dev.muster.sharding.subscription.Subscriptions;
 import dev.muster.sharding.threads.EntityExecutor;
 import dev.muster.sharding.threads.EntityThreads;
 import dev.muster.sharding.threads.RunningEntity;
+import dev.muster.sharding.watch.EventHistory;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -41,6 +45,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.function.BiConsumer;
@@ -65,6 +70,7 @@ public final class SimulatedNode
     private final NodeId id;
     private final ProtocolRegistry protocols;
     private final AskRegistry asks;
+    private final Subscriptions subscriptions;
     private final StuckWorkflows stuckWorkflows = new StuckWorkflows();
     private final Map<String, SimulatedGateway> gateways = new LinkedHashMap<>();
     private final Map<Class<?>, SimulatedGateway> gatewaysByClass = new HashMap<>();
@@ -83,6 +89,7 @@ public final class SimulatedNode
         this.id = new NodeId("simulated", index + 2, uid);
         this.protocols = new ProtocolRegistry(config);
         this.asks = new AskRegistry(system(), ExecutionContext.fromExecutor(executor), this, protocols);
+        this.subscriptions = new Subscriptions(asks, () -> executor, uid);
         this.retiredTypes = config.hasPath("muster.retired-types")
                 ? Set.copyOf(config.getStringList("muster.retired-types"))
                 : Set.of();
@@ -146,6 +153,10 @@ public final class SimulatedNode
         return protocols;
     }
 
+    Subscriptions subscriptions() {
+        return subscriptions;
+    }
+
     AskRegistry asks() {
         return asks;
     }
@@ -192,6 +203,12 @@ public final class SimulatedNode
         return ShardedRef.forExternalCaller(requireGateway(type), EntityName.requireValidId(entityId));
     }
 
+    /** Returns the live events of an entity, for code on this node that is not an entity. */
+    public <V> Feed<V> eventsOf(Class<?> type, String entityId) {
+        return ShardedRef.forExternalCaller(requireGateway(type), EntityName.requireValidId(entityId))
+                .events();
+    }
+
     /** Returns the configuration and the protocol of an entity class. */
     public EntityTypeContext typeContextOf(Class<?> type) {
         return requireGateway(type).typeContext();
@@ -231,7 +248,10 @@ public final class SimulatedNode
     }
 
     List<String> describePendingAsks() {
-        return pendingAsks.values().stream().map(Supplier::get).toList();
+        return pendingAsks.entrySet().stream()
+                .filter(ask -> !ask.getKey().isPoll())
+                .map(ask -> ask.getValue().get())
+                .toList();
     }
 
     private void submit(Runnable task) {
@@ -308,6 +328,23 @@ public final class SimulatedNode
     @Override
     public StuckWorkflows stuckWorkflows() {
         return stuckWorkflows;
+    }
+
+    @Override
+    public EventHistory eventHistory() {
+        return (persistenceId, page) -> {
+            for (StoredData.JournalEntry entry : cluster.store()
+                    .dataOf(persistenceId)
+                    .journal()
+                    .subMap(page.after(), false, page.head(), true)
+                    .values()) {
+                if (!page.add(
+                        entry.sequenceNr(), entry.payload() instanceof StoredEvent stored ? stored.event() : null)) {
+                    break;
+                }
+            }
+            return CompletableFuture.completedFuture(page);
+        };
     }
 
     @Override

@@ -9,7 +9,7 @@ package dev.muster.sharding.storage;
  * <p>Deleting events after a snapshot never stops at such a multiple. Earlier releases did not avoid those numbers, but
  * the spacing is large enough to make a collision very unlikely.
  */
-final class EntityGenerations {
+public final class EntityGenerations {
     static final long GENERATION_SPACING = 1 << 20;
 
     private EntityGenerations() {}
@@ -33,7 +33,7 @@ final class EntityGenerations {
      * @param gapEndNr the number just before the first remaining event after the snapshot, or the highest number ever
      *     used if there is no such event
      */
-    static boolean hasGenerationEnded(long snapshotNr, long gapEndNr) {
+    public static boolean hasGenerationEnded(long snapshotNr, long gapEndNr) {
         return gapEndNr > snapshotNr && gapEndNr % GENERATION_SPACING == 0;
     }
 }

@@ -3,6 +3,7 @@ package dev.muster.sharding.storage;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.DeliveryTracker;
 import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.codec.ReleaseMismatchException;
 import dev.muster.sharding.delivery.DeliveryRecord;
 import dev.muster.sharding.threads.RunningEntity;
@@ -64,9 +65,14 @@ public interface EntityStorage {
     /** A write that has been encoded but not started.
      *
      * @param bytes the encoded size of the events or the state
+     * @param journalEntries what an event-sourced entity appends
      * @param startAction starts the write
      */
-    record EncodedWrite(int bytes, Runnable startAction) {}
+    record EncodedWrite(int bytes, List<Envelope> journalEntries, Runnable startAction) {
+        public EncodedWrite(int bytes, Runnable startAction) {
+            this(bytes, List.of(), startAction);
+        }
+    }
 
     /** How a read or a write ended. */
     enum Result {
@@ -75,6 +81,11 @@ public interface EntityStorage {
         REJECTED,
         /** The stored state is unknown, and another node may have taken over the entity. */
         FAILED
+    }
+
+    /** Returns the highest sequence number of an event-sourced entity that is not writing. */
+    default long lastSequenceNr() {
+        return 0;
     }
 
     /** Returns the name of the store, for log and error messages. */

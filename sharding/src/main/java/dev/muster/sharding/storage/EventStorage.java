@@ -51,6 +51,11 @@ final class EventStorage implements EntityStorage {
     }
 
     @Override
+    public long lastSequenceNr() {
+        return lastSequenceNr;
+    }
+
+    @Override
     public void recover(Instance instance) {
         EventRecovery started = new EventRecovery(this, instance);
         recovery = started;
@@ -70,7 +75,7 @@ final class EventStorage implements EntityStorage {
         if (!changes.isEmpty()) {
             stored.add(new StoredDeliveryState(changes));
         }
-        return new EncodedWrite(bytes, () -> append(stored));
+        return new EncodedWrite(bytes, stored, () -> append(stored));
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.muster.sharding.request.DeliveryKey;
 import dev.muster.sharding.request.IdempotencyKey;
 import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.request.WatchKey;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,7 +81,9 @@ final class RemoteReceiver {
     /** Makes the sender retry a request that the node's release does not support. */
     void retryUnsupported(RequestDelivery delivery) {
         String text = delivery.label() + " is on " + node.address() + ", whose release does not support "
-                + (delivery.key() instanceof IdempotencyKey ? "once(...)" : "thenSend(...)");
+                + (delivery.key() instanceof IdempotencyKey
+                        ? "once(...)"
+                        : delivery.key() instanceof WatchKey ? "watches" : "thenSend(...)");
         transport.replyExecutor().execute(() -> delivery.replyTo().requestRetry(delivery, text));
     }
 

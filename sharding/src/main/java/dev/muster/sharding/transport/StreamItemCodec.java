@@ -15,6 +15,7 @@ import dev.muster.sharding.request.OutboxMessageKey;
 import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.request.SettlementQueryKey;
+import dev.muster.sharding.request.WatchKey;
 import dev.muster.sharding.request.WireFields;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,7 @@ public final class StreamItemCodec {
     private static final int OUTBOX_MESSAGE = 7;
     private static final int SETTLEMENT_QUERY = 8;
 
+    private static final int POLL = 9;
     private static final int MAX_KIND = 127;
 
     /** The maximum size of a chunked message: the largest value plus room for the names and headers. */
@@ -140,6 +142,8 @@ public final class StreamItemCodec {
             WireFields.write(outboxKey, out);
         } else if (key instanceof SettlementQueryKey queryKey) {
             WireFields.write(queryKey, out);
+        } else if (key instanceof WatchKey watchKey) {
+            WireFields.write(watchKey, out);
         }
     }
 
@@ -148,6 +152,7 @@ public final class StreamItemCodec {
             case IDEMPOTENT_REQUEST -> WireFields.readIdempotencyKey(in);
             case OUTBOX_MESSAGE -> WireFields.readOutboxMessageKey(in);
             case SETTLEMENT_QUERY -> WireFields.readSettlementQueryKey(in);
+            case POLL -> WireFields.readWatchKey(in);
             default -> null;
         };
     }
@@ -202,7 +207,8 @@ public final class StreamItemCodec {
 
     private static void readItem(int kind, FrameReader in, int end, Handler handler) {
         switch (kind) {
-            case REQUEST, IDEMPOTENT_REQUEST, OUTBOX_MESSAGE, SETTLEMENT_QUERY -> readRequest(in, end, kind, handler);
+            case REQUEST, IDEMPOTENT_REQUEST, OUTBOX_MESSAGE, SETTLEMENT_QUERY, POLL ->
+                readRequest(in, end, kind, handler);
             case REPLY -> {
                 StreamItem.Reply reply = new StreamItem.Reply(in.readVarint(), WireFields.readReply(in));
                 in.endSection(end);
@@ -266,6 +272,9 @@ public final class StreamItemCodec {
             DeliveryKey key = request.delivery().key();
             if (key instanceof OutboxMessageKey) {
                 return OUTBOX_MESSAGE;
+            }
+            if (key instanceof WatchKey) {
+                return POLL;
             }
             return key instanceof SettlementQueryKey ? SETTLEMENT_QUERY : key == null ? REQUEST : IDEMPOTENT_REQUEST;
         }

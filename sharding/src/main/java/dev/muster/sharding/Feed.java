@@ -1,0 +1,31 @@
+package dev.muster.sharding;
+
+import java.util.concurrent.Flow;
+
+/**
+ * The live events of one entity, or the messages of a {@link Topic}. Subscribing to the feed itself starts from now, with
+ * an {@link Update.Started}; {@link #after} resumes from a position.
+ *
+ * <p>Items arrive in order and never twice. Wherever one may be missing, the subscriber gets an {@link Update.Gap}. A
+ * subscription survives hand-offs, failovers and releases, and lasts until it is canceled or its node stops, which is
+ * signaled as {@link NotOwner}.
+ *
+ * <p>Subscribers are called on a thread pool of their own, one call at a time for each. A subscriber that is slow or
+ * blocks delays only itself, and one that throws is canceled. Thread safe.
+ *
+ * @param <T> the type of the events or messages
+ */
+public interface Feed<T> extends Flow.Publisher<Update<T>> {
+    /** Returns a publisher of everything after a position, which an {@link Update} on any node has reported. */
+    Flow.Publisher<Update<T>> after(FeedPosition position);
+
+    /**
+     * Returns a publisher of the events of an entity after a sequence number; 0 means all of them. For a topic, use
+     * {@link #after(FeedPosition)}.
+     *
+     * @throws IllegalArgumentException if the number is negative
+     */
+    default Flow.Publisher<Update<T>> after(long sequenceNr) {
+        return after(new FeedPosition(0, sequenceNr));
+    }
+}
