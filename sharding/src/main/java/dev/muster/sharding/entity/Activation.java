@@ -291,6 +291,12 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         return current != null && (current.hasTimers() || current.isWatched()) ? entities.coarseNanos() : lastUsedNanos;
     }
 
+    /** Returns whether a node is watching the entity. Thread safe; the result may be stale. */
+    public boolean isWatched() {
+        EntityInstance current = instance;
+        return current != null && current.isWatched();
+    }
+
     /** Restarts the idle timeout. Called when a timer ends. */
     void markUsed() {
         lastUsedNanos = entities.coarseNanos();

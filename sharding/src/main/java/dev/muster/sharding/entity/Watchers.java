@@ -91,7 +91,7 @@ final class Watchers {
         this.activation = instance.activation();
         this.typeContext = typeContext;
         this.restUntilNanos = activation.platform().nanoTime();
-        activation.tellAfter(TICK_INTERVAL, new Tick(this));
+        activation.platform().scheduleAsHeartbeat(() -> activation.tellAfter(TICK_INTERVAL, new Tick(this)));
     }
 
     /**
@@ -293,7 +293,7 @@ final class Watchers {
         boolean isWatched = !recentlyPolled.isEmpty();
         recentlyPolled.clear();
         if (isWatched) {
-            activation.tellAfter(TICK_INTERVAL, new Tick(this));
+            activation.platform().scheduleAsHeartbeat(() -> activation.tellAfter(TICK_INTERVAL, new Tick(this)));
         }
         return isWatched;
     }

@@ -95,4 +95,12 @@ public interface Platform {
             return timeoutNanos;
         }
     }
+
+    /**
+     * Runs an action whose timers only keep an idle subscription alive. A simulation postpones such timers while nothing
+     * else happens, so that idle time passes quickly.
+     */
+    default void scheduleAsHeartbeat(Runnable startTimers) {
+        startTimers.run();
+    }
 }
