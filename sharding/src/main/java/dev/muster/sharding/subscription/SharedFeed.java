@@ -90,7 +90,7 @@ abstract class SharedFeed<T> {
         }
         subscription.attach(this);
         subscribers.add(subscription);
-        registry.onSubscribersChanged(1);
+        registry.onSubscribersChanged(source.kind(), 1, subscribers.size());
         boolean isImmediateInFlight = currentPoll != null && currentPoll.isImmediate();
         if (isImmediateInFlight && canJoinPollInFlight(subscription.cursor())) {
             awaitingCurrentPoll.add(subscription);
@@ -109,7 +109,7 @@ abstract class SharedFeed<T> {
         }
         awaitingCurrentPoll.remove(subscription);
         awaitingNextPoll.remove(subscription);
-        registry.onSubscribersChanged(-1);
+        registry.onSubscribersChanged(source.kind(), -1, subscribers.size());
         onRemoved(subscription);
         if (subscribers.isEmpty()) {
             close();

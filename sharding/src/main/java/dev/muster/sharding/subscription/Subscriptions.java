@@ -39,6 +39,8 @@ public final class Subscriptions implements Extension {
     private final Map<Source, SharedFeed<?>> feeds = new ConcurrentHashMap<>();
     private final AtomicInteger subscriberCount = new AtomicInteger();
     private final Map<GapReason, LongAdder> gaps = new EnumMap<>(GapReason.class);
+    private final Map<Kind, LongAdder> subscribersByKind = new EnumMap<>(Kind.class);
+    private final Map<Kind, LongAdder> sourcesByKind = new EnumMap<>(Kind.class);
     private final LongAdder failedPolls = new LongAdder();
     private volatile boolean isClosed;
 
@@ -73,6 +75,10 @@ public final class Subscriptions implements Extension {
         this.asks = asks;
         this.executor = executor;
         this.nodeId = nodeId;
+        for (Kind kind : Kind.values()) {
+            subscribersByKind.put(kind, new LongAdder());
+            sourcesByKind.put(kind, new LongAdder());
+        }
         for (GapReason reason : GapReason.values()) {
             gaps.put(reason, new LongAdder());
         }
@@ -151,8 +157,13 @@ public final class Subscriptions implements Extension {
         feeds.remove(source, feed);
     }
 
-    void onSubscribersChanged(int difference) {
+    /** Counts a subscriber that was added to or removed from a feed, which now has {@code remaining} of them. */
+    void onSubscribersChanged(Kind kind, int difference, int remaining) {
         subscriberCount.addAndGet(difference);
+        Objects.requireNonNull(subscribersByKind.get(kind)).add(difference);
+        if (remaining == 0 || remaining == difference) {
+            Objects.requireNonNull(sourcesByKind.get(kind)).add(difference);
+        }
     }
 
     void onGap(GapReason reason) {
@@ -174,6 +185,16 @@ public final class Subscriptions implements Extension {
     /** Describes every source that has subscribers on this node, in no particular order. */
     public List<FeedInfo> feeds() {
         return feeds.values().stream().map(SharedFeed::describe).toList();
+    }
+
+    /** Returns the number of subscribers of a kind, in constant time. */
+    public long subscriberCount(Kind kind) {
+        return Objects.requireNonNull(subscribersByKind.get(kind)).sum();
+    }
+
+    /** Returns the number of sources of a kind that have subscribers, in constant time. */
+    public long sourceCount(Kind kind) {
+        return Objects.requireNonNull(sourcesByKind.get(kind)).sum();
     }
 
     /** Returns how many gaps with a reason the node has signaled to subscribers. */
