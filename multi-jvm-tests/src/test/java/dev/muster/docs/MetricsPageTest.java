@@ -118,7 +118,10 @@ class MetricsPageTest {
         for (MarkdownPage.Table table : PAGE.tables("Value of")) {
             Set<String> values = new TreeSet<>();
             table.rows().forEach(row -> values.addAll(MarkdownPage.codeSpans(row.get(0))));
-            documented.put(MarkdownPage.codeSpans(table.header().get(0)).get(0), values);
+            documented
+                    .computeIfAbsent(
+                            MarkdownPage.codeSpans(table.header().get(0)).get(0), tag -> new TreeSet<>())
+                    .addAll(values);
         }
 
         Map<String, Set<String>> exposed = new TreeMap<>();
