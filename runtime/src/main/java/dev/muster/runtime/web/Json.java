@@ -31,19 +31,20 @@ public final class Json {
      */
     public static String quote(String text) {
         Objects.requireNonNull(text, "text");
-        return writer(json -> json.writeString(text));
+        return write(json -> json.writeString(text));
     }
 
     /** Returns a JSON object with the given fields, on one line. */
     static String writeObject(JsonWriter fields) {
-        return writer(json -> {
+        return write(json -> {
             json.writeStartObject();
             fields.writeTo(json);
             json.writeEndObject();
         });
     }
 
-    private static String writer(JsonWriter writer) {
+    /** Returns one JSON value, on one line. */
+    static String write(JsonWriter writer) {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = FACTORY.createGenerator(text)) {
             writer.writeTo(json);

@@ -1,0 +1,90 @@
+package dev.muster.runtime.web;
+
+import dev.muster.sharding.Feed;
+import dev.muster.sharding.FeedPosition;
+import java.util.Objects;
+import java.util.concurrent.Flow;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A watch, the events of an entity or a topic, as server-sent events for a browser. It is independent of any web
+ * framework: return it from a route, or pass what {@link #open} publishes to your own server.
+ *
+ * <pre>{@code
+ * ServerSentEvents.of(node.entity(Order.class, id).watch(new Order.GetStatus()))
+ * ServerSentEvents.of(node.topic("courier/7", Position.class))
+ * }</pre>
+ *
+ * <p>A stream consists of these messages:
+ *
+ * <ul>
+ *   <li>First, one without data that sets {@code retry} to a random time between 0.5 and 3 seconds, so that the browsers
+ *       of a stopped node do not all reconnect at once.
+ *   <li>An unnamed event for each reply, event or message. Its data is the value as JSON, with the names that Muster
+ *       stores. A subtype of a sealed type has its name in the property {@code "@type"}.
+ *   <li>For a feed, {@code started} with the data <code>{}</code> when it starts from now, and {@code gap} with data
+ *       such as <code>{"reason":"OWNER_CHANGED"}</code> wherever items may be missing. The id of each event of a feed is
+ *       its {@link FeedPosition}.
+ *   <li>If the subscription fails, a final {@code failed} with the data <code>{"reason":"REJECTED"}</code> or <code>
+ *       {"reason":"ERROR"}</code>. The details are only logged. Unless the page closes its {@code EventSource}, the
+ *       browser tries again after 15 to 90 seconds.
+ * </ul>
+ *
+ * <p>If the node stops or is overloaded, the stream just ends, so that the browser reconnects. A value that several
+ * clients receive is encoded once, so a published value must never be modified. Instances are immutable, and can be
+ * opened any number of times.
+ */
+public final class ServerSentEvents {
+    private final Flow.Publisher<?> source;
+    private final @Nullable Feed<?> resumable;
+
+    private ServerSentEvents(Flow.Publisher<?> source, @Nullable Feed<?> resumable) {
+        this.source = Objects.requireNonNull(source, "the publisher must not be null");
+        this.resumable = resumable;
+    }
+
+    /**
+     * Returns the events for a watch, or for any other publisher of immutable values that Muster can encode. A client
+     * that reconnects subscribes again, and so gets the current reply of a watch.
+     */
+    public static ServerSentEvents of(Flow.Publisher<?> watch) {
+        return new ServerSentEvents(watch, watch instanceof Feed<?> feed ? feed : null);
+    }
+
+    /** Returns the events for a feed. A new client starts from now, and one that reconnects continues where it was. */
+    public static ServerSentEvents of(Feed<?> feed) {
+        return new ServerSentEvents(feed, feed);
+    }
+
+    /**
+     * Returns the events for a feed. A new client starts after {@code start}, such as {@link FeedPosition#START}, and one
+     * that reconnects continues where it was.
+     */
+    public static ServerSentEvents of(Feed<?> feed, FeedPosition start) {
+        return new ServerSentEvents(feed.after(start), feed);
+    }
+
+    /**
+     * Returns the stream for one client. The publisher honors demand and reports a failure as an event, not through
+     * {@code onError}. It sends no keep-alive comments. Cancel the subscription when the client disconnects.
+     *
+     * @param lastEventId the request's {@code Last-Event-ID} header, or null. A watch ignores it. If it is not a
+     *     position, a feed sends {@code gap} and continues from now
+     */
+    public Flow.Publisher<ServerSentEvent> open(@Nullable String lastEventId) {
+        if (resumable == null || lastEventId == null || lastEventId.isBlank()) {
+            return encode(source, false);
+        }
+        FeedPosition position;
+        try {
+            position = FeedPosition.parse(lastEventId.strip());
+        } catch (IllegalArgumentException malformed) {
+            return encode(resumable, true);
+        }
+        return encode(resumable.after(position), false);
+    }
+
+    private static Flow.Publisher<ServerSentEvent> encode(Flow.Publisher<?> values, boolean startsWithGap) {
+        return subscriber -> new EncodingSubscription(subscriber, startsWithGap).start(values);
+    }
+}

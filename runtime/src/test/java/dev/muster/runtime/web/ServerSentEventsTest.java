@@ -1,0 +1,162 @@
+package dev.muster.runtime.web;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.sharding.Feed;
+import dev.muster.sharding.FeedPosition;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.Update;
+import dev.muster.sharding.Wire;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Flow;
+import java.util.concurrent.SubmissionPublisher;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class ServerSentEventsTest {
+    sealed interface Status {}
+
+    @Wire("New")
+    record Placed() implements Status {}
+
+    record Shipped(Instant at, Optional<String> note, Optional<Status> before) implements Status {}
+
+    record Page<T>(List<T> items) {}
+
+    private final SubmissionPublisher<Object> source = new SubmissionPublisher<>(Runnable::run, 16);
+
+    @Test
+    void names_the_subtype_of_a_sealed_type_wherever_it_occurs() {
+        Client client = new Client(ServerSentEvents.of(source).open(null), 10);
+
+        source.submit(new Placed());
+        source.submit(new Shipped(Instant.EPOCH, Optional.empty(), Optional.of(new Placed())));
+        source.submit(Optional.of(Map.of("a", new Page<>(List.of(new Placed())))));
+
+        assertThat(client.data())
+                .containsExactly(
+                        "{\"@type\":\"New\"}",
+                        "{\"@type\":\"Shipped\",\"at\":\"1970-01-01T00:00:00Z\",\"note\":null,\"before\":{\"@type\":\"New\"}}",
+                        "{\"a\":{\"items\":[{\"@type\":\"New\"}]}}");
+    }
+
+    @Test
+    void text_with_line_breaks_stays_one_json_string() {
+        Client client = new Client(ServerSentEvents.of(source).open(null), 10);
+
+        source.submit("a\r\n\nevent: failed");
+
+        assertThat(client.events.get(1).toWireFormat()).isEqualTo("data: \"a\\u000d\\u000a\\u000aevent: failed\"\n\n");
+    }
+
+    @Test
+    void encodes_a_shared_value_once() {
+        Client first = new Client(ServerSentEvents.of(source).open(null), 10);
+        Client second = new Client(ServerSentEvents.of(source).open(null), 10);
+
+        source.submit(new Placed());
+
+        assertThat(first.events.get(1)).isSameAs(second.events.get(1));
+    }
+
+    @Test
+    void spreads_the_retry_times() {
+        List<Duration> times = Stream.generate(
+                        () -> new Client(ServerSentEvents.of(source).open(null), 1))
+                .limit(100)
+                .map(client -> client.events.get(0).retry())
+                .distinct()
+                .toList();
+
+        assertThat(times)
+                .hasSizeGreaterThan(50)
+                .allSatisfy(time -> assertThat(time).isBetween(Duration.ofMillis(500), Duration.ofSeconds(3)));
+    }
+
+    @Test
+    void a_failure_waits_for_demand_and_has_no_details() {
+        Client client = new Client(ServerSentEvents.of(source).open(null), 1);
+
+        source.closeExceptionally(new IllegalStateException("jdbc:secret"));
+        assertThat(client.isComplete).isFalse();
+        client.subscription.request(1);
+
+        assertThat(client.events.get(1).name()).isEqualTo("failed");
+        assertThat(client.data()).containsExactly("{\"reason\":\"ERROR\"}");
+        assertThat(client.isComplete).isTrue();
+    }
+
+    @Test
+    void a_stopping_node_ends_the_stream_without_a_failure() {
+        Client client = new Client(ServerSentEvents.of(source).open(null), 10);
+
+        source.closeExceptionally(new NotOwner("stopped"));
+
+        assertThat(client.data()).isEmpty();
+        assertThat(client.isComplete).isTrue();
+    }
+
+    @Test
+    void a_malformed_last_event_id_gives_a_gap_and_continues_from_now() {
+        SubmissionPublisher<Update<String>> fromNow = new SubmissionPublisher<>(Runnable::run, 16);
+        Feed<String> feed = new Feed<>() {
+            @Override
+            public Flow.Publisher<Update<String>> after(FeedPosition position) {
+                return new SubmissionPublisher<>();
+            }
+
+            @Override
+            public void subscribe(Flow.Subscriber<? super Update<String>> subscriber) {
+                fromNow.subscribe(subscriber);
+            }
+        };
+        Client client = new Client(ServerSentEvents.of(feed, FeedPosition.START).open("-1x"), 10);
+
+        fromNow.submit(new Update.Started<>(new FeedPosition(0, 7)));
+        fromNow.submit(new Update.Item<>(new FeedPosition(0, 8), "next"));
+
+        assertThat(client.events.stream().skip(1).map(ServerSentEvent::toWireFormat))
+                .containsExactly(
+                        "id: 7\nevent: gap\ndata: {\"reason\":\"UNKNOWN_POSITION\"}\n\n", "id: 8\ndata: \"next\"\n\n");
+    }
+
+    private static final class Client implements Flow.Subscriber<ServerSentEvent> {
+        final List<ServerSentEvent> events = new ArrayList<>();
+        Flow.Subscription subscription;
+        boolean isComplete;
+
+        Client(Flow.Publisher<ServerSentEvent> stream, long demand) {
+            stream.subscribe(this);
+            subscription.request(demand);
+        }
+
+        List<String> data() {
+            return events.stream().skip(1).map(ServerSentEvent::data).toList();
+        }
+
+        @Override
+        public void onSubscribe(Flow.Subscription newSubscription) {
+            subscription = newSubscription;
+        }
+
+        @Override
+        public void onNext(ServerSentEvent event) {
+            events.add(event);
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            throw new AssertionError(failure);
+        }
+
+        @Override
+        public void onComplete() {
+            isComplete = true;
+        }
+    }
+}
