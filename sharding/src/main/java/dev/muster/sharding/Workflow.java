@@ -613,7 +613,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
 
     /**
      * Returns an action that waits before the next step. The wait is stored as a reminder, so it survives passivation
-     * and restarts.
+     * and restarts. If the step has a {@link WorkflowStep#keep} function, it receives null when the wait is over.
      *
      * @param duration zero or less means no wait, and a duration that is too long to represent means forever
      */

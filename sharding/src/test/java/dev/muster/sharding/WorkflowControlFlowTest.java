@@ -43,6 +43,17 @@ class WorkflowControlFlowTest {
     }
 
     @Test
+    void a_loop_can_count_its_pauses_in_the_plan() {
+        Harness flow = new Harness(w -> w.step("rest", plan -> w.pause(ofSeconds(10)))
+                .keep((plan, none) -> plan.plus("x"))
+                .next("rest"));
+
+        flow.kit.advance(ofSeconds(35));
+
+        assertThat(flow.text()).isEqualTo("xxx");
+    }
+
+    @Test
     void a_step_whose_condition_is_false_is_neither_run_nor_compensated() {
         Harness flow = new Harness(w -> {
             w.calling("charge", bank).when(plan -> false).undo(plan -> w.call(refunds::call));

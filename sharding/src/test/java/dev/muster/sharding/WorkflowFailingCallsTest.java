@@ -188,6 +188,19 @@ class WorkflowFailingCallsTest {
     }
 
     @Test
+    void the_history_records_an_undo_of_a_workflow_that_was_already_aborted() {
+        Harness flow = order();
+        failUnknown(flow);
+        flow.kit.ask(Scripted.undo("canceled")).reply();
+
+        flow.kit.ask(Scripted.undo("ticket 4711")).reply();
+
+        assertThat(flow.kit.ask(Scripted.describeRun()).reply().history())
+                .extracting(WorkflowDetails.Event::text)
+                .endsWith("undo requested: canceled", "undo requested: ticket 4711");
+    }
+
+    @Test
     void an_undo_between_attempts_without_effect_takes_effect_at_once() {
         Harness flow = order();
         bank.last().completeExceptionally(new CallHadNoEffect("connection refused"));

@@ -148,13 +148,12 @@ public final class StepInputs<P> {
         }
         SagaProgress progress = run.progress();
         StepDefinition<P, ?> step = run.definition();
-        if (progress.phase() == SagaPhase.RUNNING
-                && progress.awaited() == AwaitedInput.TIME
-                && step != null
-                && step.kind() != WorkflowGraph.Kind.ACTION) {
-            run.saga().retryNow(); // A new release has replaced the pause with another kind of step.
-        } else {
+        if (progress.phase() != SagaPhase.RUNNING || progress.awaited() != AwaitedInput.TIME || step == null) {
             run.saga().onWakeup(progress.turn(), context.nowMillis());
+        } else if (step.kind() == WorkflowGraph.Kind.ACTION) {
+            transition.completeWithoutResult(run);
+        } else {
+            run.saga().retryNow(); // A new release has replaced the pause with another kind of step.
         }
     }
 

@@ -138,6 +138,16 @@ final class Transition<P> {
         return kept;
     }
 
+    /** Completes a step that did nothing or has paused, unless its {@code keep} function fails. */
+    void completeWithoutResult(StepRun<P> run) {
+        String failure = keep(run, null).failure();
+        if (failure == null) {
+            run.saga().onStepSucceeded(run.progress().turn(), context.nowMillis());
+        } else {
+            run.saga().onUserCodeFailed(failure);
+        }
+    }
+
     /** Completes the current step with a signal, or makes the workflow stuck. Returns whether the step has completed. */
     boolean applySignal(Object signal) {
         StepDefinition.SignalCase<P> signalCase =
@@ -247,12 +257,7 @@ final class Transition<P> {
         run.setAction(action);
         long nowMillis = context.nowMillis();
         if (action instanceof StepAction.Nothing) {
-            String failure = keep(run, null).failure();
-            if (failure == null) {
-                saga.onStepSucceeded(progress.turn(), nowMillis);
-            } else {
-                saga.onUserCodeFailed(failure);
-            }
+            completeWithoutResult(run);
         } else if (action instanceof StepAction.ConditionFalse) {
             usedSignals.add(WorkflowSignals.nameForStep(progress.step()));
             saga.onConditionFalse(nowMillis);

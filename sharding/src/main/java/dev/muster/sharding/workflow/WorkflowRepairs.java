@@ -124,6 +124,9 @@ public final class WorkflowRepairs<P> {
         if (progress.phase() != SagaPhase.RUNNING && !saga.canContinue()) {
             return new Effect.Reply<>(statusAfterUndo(context.storedState()));
         }
+        if (!saga.canContinue()) { // The workflow keeps the reason why it was aborted first.
+            saga.addHistoryEntry("undo requested: " + reason, context.nowMillis());
+        }
         abort(Cause.REQUESTED, reason);
         return transition.toWrite().thenReply(this::statusAfterUndo);
     }
