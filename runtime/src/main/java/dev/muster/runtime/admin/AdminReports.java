@@ -17,6 +17,7 @@ public final class AdminReports {
     private final MessageEndpoints messages;
     private final WorkflowEndpoints workflows;
     private final AdminRoutes routes;
+    private final MemberQueryClient queryClient;
 
     /** Creates the reports. The node need not have joined yet. */
     public AdminReports(Node node, List<EntityType<?>> types) {
@@ -25,6 +26,7 @@ public final class AdminReports {
         this.messages = new MessageEndpoints(node, types);
         this.workflows = new WorkflowEndpoints(node, types, new AdminStoreReads(node));
         this.routes = new AdminRoutes(node, types);
+        this.queryClient = new MemberQueryClient(node.system());
     }
 
     /** Returns the response of {@code /muster/workflows/stuck}. */
@@ -40,6 +42,11 @@ public final class AdminReports {
     /** Returns the response of {@code /muster/messages}. */
     public JsonNode queryOverdueMessages() {
         return AdminJson.toTree(messages.queryOverdue(UNFILTERED));
+    }
+
+    /** Returns the subscription totals and the most notable sources of every member. Only a source's row has an id. */
+    public JsonNode querySubscriptions() {
+        return AdminJson.toTree(queryClient.queryAll(AdminJson.newObject().put("ask", SubscriptionRows.QUERY)));
     }
 
     /** Returns the response of {@code /muster/workflows/graph}. */

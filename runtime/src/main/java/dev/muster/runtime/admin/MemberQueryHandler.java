@@ -102,6 +102,7 @@ final class MemberQueryHandler {
             case MessageEndpoints.LIST_QUERY -> MessageEndpoints.listLocal(node, query);
             case MessageEndpoints.RETRY_QUERY, MessageEndpoints.DISCARD_QUERY ->
                 MessageEndpoints.repairLocal(node, types, query);
+            case SubscriptionRows.QUERY -> SubscriptionRows.listLocal(node.system());
             case "decisions" -> listDecisions();
             case "log" ->
                 List.of(LogLevels.setLevel(
@@ -184,7 +185,7 @@ final class MemberQueryHandler {
         return rows;
     }
 
-    private static String abbreviateReason(String reason) {
+    static String abbreviateReason(String reason) {
         return Unicode.abbreviate(reason, MAX_REASON_LENGTH);
     }
 

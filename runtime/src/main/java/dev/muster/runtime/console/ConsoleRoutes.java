@@ -32,6 +32,7 @@ public final class ConsoleRoutes {
             "elements.js", JAVASCRIPT_TYPE,
             "views.js", JAVASCRIPT_TYPE,
             "problems.js", JAVASCRIPT_TYPE,
+            "subscriptions.js", JAVASCRIPT_TYPE,
             "layout.js", JAVASCRIPT_TYPE,
             "graph.js", JAVASCRIPT_TYPE,
             "workflow.js", JAVASCRIPT_TYPE,
@@ -87,6 +88,7 @@ public final class ConsoleRoutes {
                 routes,
                 "overdue-messages",
                 () -> ProblemReport.ofOverdueMessages(reports.queryOverdueMessages(), workflowTypes));
+        addReportRoutes(routes, "subscriptions", () -> SubscriptionReport.of(reports.querySubscriptions()));
         routes.withToken()
                 .get("/console/full/workflow-types", request -> WebResponse.json(describeWorkflowTypes()))
                 .get("/console/full/workflow", reports.workflowHandler());

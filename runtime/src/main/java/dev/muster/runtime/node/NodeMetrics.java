@@ -11,6 +11,7 @@ import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.runtime.health.Metric;
+import dev.muster.runtime.health.SubscriptionCounts;
 import dev.muster.runtime.join.NodeCertificates;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.web.EventStream;
@@ -92,6 +93,7 @@ public final class NodeMetrics {
         addJournalSize();
         addStoreFaults(StoreHealth.of(node.system()).faults());
         addReplicationMetrics(node.crdts().metrics());
+        addSubscriptionMetrics(SubscriptionCounts.read(node.system()));
         addEventStreamMetrics(node.pages().eventStreams());
         MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
         SortedMap<String, Long> used = new TreeMap<>();
@@ -290,6 +292,24 @@ public final class NodeMetrics {
                 "Messages of replicated data that were malformed or addressed to another node.",
                 metrics.malformedFrames() + metrics.strayFrames());
         add("muster_crdt_buffered_bytes", "Replicated data sent and not yet acknowledged.", metrics.bufferedBytes());
+    }
+
+    private void addSubscriptionMetrics(SubscriptionCounts counts) {
+        add(
+                "muster_subscribers",
+                "Subscribers of watches, entity events and topics on this node.",
+                "kind",
+                counts.subscribers());
+        add(
+                "muster_subscription_sources",
+                "Queries, entities and topics that this node polls for its subscribers.",
+                "kind",
+                counts.sources());
+        add("muster_subscription_gaps_total", "Gaps signaled to subscribers on this node.", "reason", counts.gaps());
+        add(
+                "muster_subscription_failed_polls_total",
+                "Polls for updates that failed and were repeated.",
+                counts.failedPolls());
     }
 
     private void addEventStreamMetrics(List<EventStream> streams) {

@@ -31,6 +31,7 @@ function reconnect() {
   } else {
     receiveUpdates(subscription.signal);
     watchProblems(subscription.signal);
+    watchSubscriptions(subscription.signal);
   }
   watchWorkflow();
 }

@@ -29,7 +29,7 @@ function showState(state) {
 
 /** Removes user data from the page immediately, even while the node is unreachable. */
 function hideUserData() {
-  ["hot", "topics", "timeline"].forEach((id) => setChildren(id, []));
+  ["hot", "subscriptions", "topics", "timeline"].forEach((id) => setChildren(id, []));
   hideProblems();
   hideWorkflows();
 }

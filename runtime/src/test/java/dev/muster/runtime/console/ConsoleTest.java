@@ -6,8 +6,10 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.live.Recorder;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.Request;
 import java.io.IOException;
 import java.net.URI;
@@ -75,7 +77,7 @@ class ConsoleTest {
                     .results()
                     .map(link -> link.group(1))
                     .toList();
-            assertThat(links).hasSize(10).noneMatch(link -> link.startsWith("/") || link.contains(":"));
+            assertThat(links).hasSize(11).noneMatch(link -> link.startsWith("/") || link.contains(":"));
             for (String link : links) {
                 HttpResponse<String> file = get(page.resolve(link), "");
                 assertThat(file.statusCode()).as(link).isEqualTo(200);
@@ -160,6 +162,37 @@ class ConsoleTest {
                 .until(() -> state(first).at("/entities/handOffs").isEmpty());
     }
 
+    @Test
+    void the_metrics_and_the_console_count_subscribers_until_they_cancel() throws Exception {
+        Node node = start();
+        List<Recorder<?>> subscribers = List.of(
+                Recorder.of(node.entity(Door.class, "secret-id").watch(new Door.Knock())),
+                Recorder.of(node.entity(Door.class, "secret-id").watch(new Door.Knock())),
+                Recorder.of(node.topic("secret-topic", String.class).after(new FeedPosition(7, 7))));
+        await().atMost(PATIENCE)
+                .until(() -> subscribers.stream().noneMatch(subscriber -> subscriber.elements.isEmpty()));
+        URI root = node.webAddress();
+
+        assertThat(get(root.resolve("/metrics"), "").body().lines())
+                .contains(
+                        "muster_subscribers{kind=\"watch\"} 2",
+                        "muster_subscribers{kind=\"topic\"} 1",
+                        "muster_subscription_sources{kind=\"watch\"} 1",
+                        "muster_subscription_gaps_total{reason=\"owner_changed\"} 1");
+        assertThat(get(root.resolve("/console/subscriptions"), "").body())
+                .contains("\"watch\":2", "\"owner_changed\":1")
+                .doesNotContain("secret");
+        assertThat(get(root.resolve("/console/full/subscriptions"), TOKEN).body())
+                .contains("secret-id", "secret-topic");
+        assertThat(get(root.resolve("/console/full/subscriptions"), "").statusCode())
+                .isEqualTo(401);
+
+        subscribers.forEach(subscriber -> subscriber.subscription.cancel());
+
+        assertThat(get(root.resolve("/metrics"), "").body().lines())
+                .contains("muster_subscribers{kind=\"watch\"} 0", "muster_subscription_sources{kind=\"watch\"} 0");
+    }
+
     private static void knockInEachShard(Node node) {
         for (int door = 0; door < 10 * SHARDS; door++) {
             node.entity(Door.class, "door-" + door).await(new Door.Knock());
@@ -185,6 +218,7 @@ class ConsoleTest {
                 .data(data)
                 .seeds(seeds)
                 .shards(SHARDS)
+                .topics()
                 .settings(Map.of("muster.web-token-file", data.resolve("token").toString()))
                 .entity(Door.class, Door::new, EntitySettings.defaults().withAskTimeout(PATIENCE))
                 .web(0)

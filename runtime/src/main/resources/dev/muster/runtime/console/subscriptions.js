@@ -1,0 +1,38 @@
+// Renders the cluster-wide report of subscribers, gaps and the most popular sources.
+"use strict";
+
+const SUBSCRIBER_LABELS = { watch: "Watches", events: "Entity events", topic: "Topics" };
+
+function watchSubscriptions(signal) {
+  const showFailure = (failure) => showProblemNote("subscriptions", "bad", `Failed to update: ${describeFailure(failure)}.`);
+  poll("subscriptions", PROBLEM_POLL_MILLIS, signal, showSubscriptions, showFailure);
+}
+
+function showSubscriptions({ subscribers, gaps, failedPolls, sources, missing }) {
+  const sum = (counts) => Object.values(counts).reduce((total, count) => total + count, 0);
+  const reasons = Object.entries(gaps)
+    .filter(([, count]) => count)
+    .map(([reason, count]) => `${formatNumber(count)} ${reason.replace("_", " ")}`);
+  const facts = [
+    ...Object.entries(SUBSCRIBER_LABELS).map(([kind, label]) => [label, formatCount(subscribers[kind] ?? 0, "subscriber")]),
+    ["Gaps", reasons.join(", ") || "0"],
+    ["Failed polls", formatNumber(failedPolls)],
+  ];
+  const toFact = ([label, value]) => createElement("div", "", createElement("dt", "", label), createElement("dd", "", value));
+  setText("subscriptions-total", `${formatCount(sum(subscribers), "subscriber")} in the cluster`);
+  setChildren("subscriptions-facts", facts.map(toFact));
+  setChildren("subscriptions", sources.map(toSourceRow));
+  showProblemNote("subscriptions", "bad", missing.length ? `Incomplete: no report from ${truncate(missing.join(", "))}.` : "");
+}
+
+function toSourceRow({ kind, type, id, subscribers, isFailing, failure }) {
+  const subject = { watch: `Watch of ${type}`, events: `Events of ${type}`, topic: "Topic" }[kind] ?? type;
+  const name = id === null ? createElement("small", "", kind === "topic" ? "name hidden" : "id hidden") : createElement("code", "", id);
+  return createElement(
+    "li",
+    "",
+    createElement("span", "", `${subject} `, name),
+    createElement("span", "", formatNumber(subscribers)),
+    ...(isFailing ? [createElement("small", "bad", failure ? `Retrying: ${failure}` : "Retrying")] : []),
+  );
+}
