@@ -7,12 +7,16 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.ColorScheme;
 import dev.muster.runtime.Node;
 import dev.muster.samples.Counter;
+import dev.muster.sharding.FeedPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Flow;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -49,6 +53,7 @@ class ConsoleBrowserIT {
                 .data(folder)
                 .settings(Map.of("muster.web-token-file", token.toString()))
                 .entity(Counter.class, Counter::new)
+                .topics()
                 .web(0)
                 .start();
         var unusedSession = node.presence(TOPIC).join(KEY, Map.of());
@@ -82,7 +87,7 @@ class ConsoleBrowserIT {
         assertThat(page.locator("#hot")).containsText("id hidden");
         assertThat(page.locator("#present")).hasText("1 session in 1 topic");
         assertThat(page.locator("#withheld")).hasText("1 application event hidden");
-        assertThat(page.locator("#rates td:last-child")).hasText(Pattern.compile("[\\d.]+ m?s"));
+        assertThat(page.locator("#rates tr:has-text('Counter') td:last-child")).hasText(Pattern.compile("[\\d.]+ m?s"));
         assertThat(page.locator("#writes")).hasText(Pattern.compile("^[1-9]"));
         assertThat(page.content()).doesNotContain("secret");
 
@@ -101,6 +106,35 @@ class ConsoleBrowserIT {
         assertThat(page.content()).doesNotContain("secret");
         assertThat(page.locator("#hot")).containsText("id hidden");
         assertThat(CHROMIUM.complaints()).isEmpty();
+    }
+
+    @Test
+    void subscribers_and_gaps_are_shown_and_their_sources_are_named_only_with_the_token() {
+        List<Flow.Subscription> subscriptions = List.of(
+                subscribe(node.entity(Counter.class, ID).watch(new Counter.Get())),
+                subscribe(node.entity(Counter.class, ID).watch(new Counter.Get())),
+                subscribe(node.topic(TOPIC, String.class).after(new FeedPosition(7, 7))));
+        try {
+            Page page = CHROMIUM.open(proxy.address("/console"));
+            assertThat(page.locator("#subscriptions-facts dd"))
+                    .containsText(new String[] {"2 subscribers", "0 subscribers", "1 subscriber", "1 owner changed"});
+            assertThat(page.locator("#subscriptions small")).hasText(new String[] {"id hidden", "name hidden"});
+            assertThat(page.content()).doesNotContain("secret");
+
+            unlock(page, TOKEN);
+
+            assertThat(page.locator("#subscriptions code")).hasText(new String[] {ID, TOPIC});
+            page.screenshot(new Page.ScreenshotOptions()
+                    .setPath(Path.of("target", "console-subscriptions.png"))
+                    .setFullPage(true));
+
+            page.getByText("Hide user data").click();
+
+            assertThat(page.content()).doesNotContain("secret");
+            assertThat(CHROMIUM.complaints()).isEmpty();
+        } finally {
+            subscriptions.forEach(Flow.Subscription::cancel);
+        }
     }
 
     @Test
@@ -163,6 +197,27 @@ class ConsoleBrowserIT {
                 .setPath(Path.of("target", "console-phone.png"))
                 .setFullPage(true));
         assertThat(CHROMIUM.complaints()).isEmpty();
+    }
+
+    private static Flow.Subscription subscribe(Flow.Publisher<?> publisher) {
+        CompletableFuture<Flow.Subscription> subscribed = new CompletableFuture<>();
+        publisher.subscribe(new Flow.Subscriber<Object>() {
+            @Override
+            public void onSubscribe(Flow.Subscription subscription) {
+                subscription.request(Long.MAX_VALUE);
+                subscribed.complete(subscription);
+            }
+
+            @Override
+            public void onNext(Object element) {}
+
+            @Override
+            public void onError(Throwable failure) {}
+
+            @Override
+            public void onComplete() {}
+        });
+        return subscribed.join();
     }
 
     private static void unlock(Page page, String token) {
