@@ -78,7 +78,8 @@ public record EntitySettings(
 
     /**
      * Returns a copy that limits how many entities of the type each node keeps in memory. Beyond the limit, entities
-     * are evicted before they are idle, which cancels their timers.
+     * are evicted before they are idle, which cancels their timers. An entity that is being watched or followed is not
+     * evicted, so such entities can exceed the limit.
      *
      * @param maxEntities from 1 to 10,000,000; the default is 100,000
      */

@@ -313,6 +313,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         return (state == State.ACTIVE || state == State.WRITING)
                 && current != null
                 && !current.hasWorkInFlight()
+                && !current.isWatched() // Its next poll would activate it again at once, and evict another one.
                 && backlog == null;
     }
 
