@@ -213,6 +213,16 @@ public abstract class StoreReaderContract {
         assertThat(eventsAfter(offsetAt(Instant.now().plusSeconds(3600)))).isEmpty();
     }
 
+    @Test
+    void the_current_offset_precedes_an_event_that_is_stored_right_after_it() {
+        EntityJournal journal = append(id("a"), 1);
+
+        EventOffset now = read(StoreReader::currentOffset);
+        journal.append(events(id("a"), 2, 1)).join();
+
+        assertThat(eventsAfter(now)).endsWith("e2");
+    }
+
     /** Returns a time that the store can tell apart from the time of all events stored so far. */
     protected Instant nextOffsetBoundary() {
         return Instant.now().plusMillis(2);

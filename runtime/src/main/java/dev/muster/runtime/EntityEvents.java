@@ -4,7 +4,9 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
+import dev.muster.persistence.reading.StoreReader;
 import dev.muster.sharding.Sharding;
+import java.util.function.Supplier;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
@@ -32,12 +34,14 @@ import org.apache.pekko.stream.javadsl.Source;
  */
 public final class EntityEvents<V> {
     private final EventLog log;
+    private final Supplier<StoreReader> openReader;
     private final Sharding sharding;
     private final Class<?> type;
     private final Slices slices;
 
-    EntityEvents(EventLog log, Sharding sharding, Class<?> type, Slices slices) {
+    EntityEvents(EventLog log, Supplier<StoreReader> openReader, Sharding sharding, Class<?> type, Slices slices) {
         this.log = log;
+        this.openReader = openReader;
         this.sharding = sharding;
         this.type = type;
         this.slices = slices;
@@ -49,7 +53,27 @@ public final class EntityEvents<V> {
      * all slices.
      */
     public EntityEvents<V> in(Slices selectedSlices) {
-        return new EntityEvents<>(log, sharding, type, selectedSlices);
+        return new EntityEvents<>(log, openReader, sharding, type, selectedSlices);
+    }
+
+    /**
+     * Returns the events that are stored from now on. "Now" is fixed during this call, which blocks while it reads the
+     * store, and not when the stream starts to run. Each run of the stream starts from the same point.
+     *
+     * <p>The stream contains every event whose write begins after this method has returned, on any node. A write that is
+     * concurrent with the call may or may not be included. On SQLite and PostgreSQL, the stream starts after the events that
+     * were acknowledged before the call, except that PostgreSQL may include some that another node is still adding to
+     * the event log. On Cassandra, whose index has a resolution of one second, it also includes the events of up
+     * to about two seconds before the call.
+     *
+     * <p>To continue after a failure, pass the offset of the last event to {@link #after}.
+     *
+     * @throws IllegalStateException if the store cannot be read
+     */
+    public Source<EntityEvent<V>, NotUsed> fromNow() {
+        try (StoreReader reader = openReader.get()) {
+            return after(reader.currentOffset());
+        }
     }
 
     /**

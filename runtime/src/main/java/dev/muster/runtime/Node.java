@@ -30,6 +30,7 @@ import dev.muster.runtime.node.NodeComponents;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.node.NodeMetrics;
 import dev.muster.runtime.startup.NodeStartup;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.timeline.Timeline;
 import dev.muster.runtime.web.Pages;
 import dev.muster.runtime.web.Routes;
@@ -179,7 +180,12 @@ public final class Node implements AutoCloseable {
      * the offset for you.
      */
     public <E extends EventSourcedEntity<E, S, V>, S, V> EntityEvents<V> eventsOf(Class<E> type) {
-        return new EntityEvents<>(EventLog.of(components.system()), components.sharding(), type, Slices.ALL);
+        return new EntityEvents<>(
+                EventLog.of(components.system()),
+                () -> NodeStore.open(components.system()).openReader(),
+                components.sharding(),
+                type,
+                Slices.ALL);
     }
 
     /**

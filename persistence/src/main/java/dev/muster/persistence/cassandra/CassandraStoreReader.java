@@ -120,6 +120,14 @@ public final class CassandraStoreReader extends StoreReader {
         return offsetAtStartOf(store, Math.max(store.createdSecond(), time.getEpochSecond()));
     }
 
+    /** Starts one second before the current one, because a writer's estimate of the servers' time may lag that much. */
+    @Override
+    public EventOffset currentOffset() {
+        StoreClock clock = StoreClock.of(system);
+        await(clock.whenMeasured());
+        return offsetAt(Instant.ofEpochMilli(clock.millis()).minusSeconds(1));
+    }
+
     /**
      * Returns the next page of events, waiting for the current second to end if necessary. An offset in the future
      * yields an empty page, because reading a second of the event index closes it to writers.

@@ -149,6 +149,14 @@ public abstract class StoreReader implements AutoCloseable {
     public abstract EventOffset offsetAt(Instant time);
 
     /**
+     * Returns an offset that precedes every event whose write begins after this call, and follows as many of the earlier
+     * ones as the store can tell apart. It does not depend on this node's wall clock.
+     */
+    public EventOffset currentOffset() {
+        return offsetAt(Instant.ofEpochMilli(Long.MAX_VALUE)); // A numbered log ends at its last committed event.
+    }
+
+    /**
      * Returns the next page of events of an entity type, at most a few hundred.
      *
      * @throws IllegalArgumentException if the offset does not belong to this store
