@@ -1,7 +1,9 @@
 package dev.muster.runtime;
 
 import dev.muster.runtime.kit.DeclaredApplication;
+import dev.muster.runtime.kit.GuardedFeed;
 import dev.muster.runtime.kit.GuardedRef;
+import dev.muster.runtime.kit.GuardedTopic;
 import dev.muster.runtime.kit.SeedExplorer;
 import dev.muster.runtime.kit.SeedRun;
 import dev.muster.runtime.kit.TraceFormat;
@@ -11,6 +13,7 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.Topic;
+import dev.muster.sharding.Update;
 import dev.muster.sharding.simulation.SimulatedCluster;
 import dev.muster.sharding.simulation.StoredEntity;
 import dev.muster.sharding.simulation.Trace;
@@ -23,9 +26,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a whole application in a unit test: on one thread, in virtual time, and with faults that a seed selects.
@@ -151,21 +156,64 @@ public final class ApplicationKit implements AutoCloseable {
      * @throws IllegalArgumentException if the application has no such entity type, or the id is not valid
      */
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
-        return new GuardedRef<>(run, run.requireOpenCluster().testNode().entity(type, id));
+        EntityRef<E> target = run.requireOpenCluster().testNode().entity(type, id);
+        return new GuardedRef<>(run, labelOf(type, id), target);
+    }
+
+    private String labelOf(Class<?> type, String id) {
+        return run.cluster().testNode().typeContextOf(type).typeName() + " [" + id + "]";
     }
 
     /**
-     * Returns the live events of one entity, as {@link Node#eventsOf(Class, String)} does. Subscribers are called on the
-     * test's thread while the application runs.
+     * Returns the live events of one entity, as {@link Node#eventsOf(Class, String)} does. See {@link #collect} for how
+     * subscribers are called.
+     *
+     * @throws IllegalArgumentException if the application has no such entity type, or the id is not valid
      */
     public <E extends EventSourcedEntity<E, S, V>, S, V> Feed<V> eventsOf(Class<E> type, String id) {
-        return run.requireOpenCluster().testNode().eventsOf(type, id);
+        Feed<V> target = run.requireOpenCluster().testNode().eventsOf(type, id);
+        return new GuardedFeed<>(run, labelOf(type, id), target);
     }
 
-    /** Returns a topic, as {@link Node#topic} does. Subscribers are called on the test's thread while the application runs. */
+    /**
+     * Returns a topic, as {@link Node#topic} does. See {@link #collect} for how subscribers are called.
+     *
+     * @throws IllegalArgumentException if the name is invalid, or values of the type cannot be serialized
+     * @throws IllegalStateException if the application does not enable {@link Node.Builder#topics()}
+     */
     public <T> Topic<T> topic(String name, Class<T> type) {
-        return EntityTopic.of(
-                name, type, id -> run.requireOpenCluster().testNode().entity(TopicEntity.class, id));
+        SimulatedCluster cluster = run.requireOpenCluster();
+        return new GuardedTopic<>(
+                run, EntityTopic.of(name, type, id -> cluster.testNode().entity(TopicEntity.class, id)));
+    }
+
+    /**
+     * Subscribes to a watch, an event feed or a topic of this kit, and collects its elements. This does not run the
+     * application; {@link #settle} returns once the subscription has caught up.
+     *
+     * <p>You can also subscribe a {@link Flow.Subscriber} of your own. It is called on the test's thread while the
+     * application runs, and if it throws anything, the test fails. All subscriptions survive faults, restarts and releases.
+     */
+    public <T> Collected<T> collect(Flow.Publisher<T> publisher) {
+        run.requireOpenCluster();
+        return Collected.<T, T>subscribe(publisher, element -> element);
+    }
+
+    /**
+     * Like {@link #collect}, but keeps only the events or messages of a feed, without their positions. An
+     * {@link Update.Gap} fails the test, so use {@code collect} where one can occur, as for a topic under faults.
+     */
+    public <T> Collected<T> collectValues(Flow.Publisher<Update<T>> feed) {
+        run.requireOpenCluster();
+        return Collected.<Update<T>, T>subscribe(feed, ApplicationKit::valueOf);
+    }
+
+    private static <T> @Nullable T valueOf(Update<T> update) {
+        if (update instanceof Update.Gap<T>) {
+            throw new AssertionError(
+                    "collectValues(...) received " + update + "; use collect(...) if gaps are expected");
+        }
+        return update instanceof Update.Item<T> item ? item.value() : null;
     }
 
     /**
@@ -193,7 +241,7 @@ public final class ApplicationKit implements AutoCloseable {
     /**
      * Stops injecting faults, and runs the application until everything that is under way has finished: every ask is
      * answered, every outbox is empty, every pipe has completed, every due reminder has fired, every workflow has
-     * ended, and every consumer has caught up. It waits for the pauses, timeouts and retries of workflows, however long
+     * ended, and every consumer and subscriber has caught up. It waits for the pauses, timeouts and retries of workflows, however long
      * they are, but not for timers and reminders that are not yet due.
      *
      * @throws AssertionError if some work makes no progress for an hour of virtual time. The message says what waits

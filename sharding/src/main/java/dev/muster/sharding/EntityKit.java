@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.testkit.KitHost;
+import dev.muster.sharding.testkit.PublishedMessages;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,10 +35,15 @@ import java.util.function.Supplier;
  */
 public final class EntityKit<E extends Entity<E>> {
     private final List<Sent> sent = new ArrayList<>();
+    private final PublishedMessages published = new PublishedMessages();
     private final KitHost<E> host;
 
     private EntityKit(Supplier<E> factory, String id, EntitySettings settings) {
-        host = new KitHost<>(factory, id, settings, message -> sent.add(new Sent(message)));
+        host = new KitHost<>(factory, id, settings, message -> {
+            if (!published.tryAccept(message)) {
+                sent.add(new Sent(message));
+            }
+        });
     }
 
     /**
@@ -166,11 +172,25 @@ public final class EntityKit<E extends Entity<E>> {
 
     /**
      * Processes queued responses and pipe results, then returns all asks, tells and outbox messages that the entity has
-     * sent to other entities so far, in order. Requests that it sent to itself are not included.
+     * sent to other entities so far, in order. Requests that it sent to itself, and messages that it
+     * {@linkplain #published published}, are not included.
      */
     public List<Sent> sent() {
         host.processQueuedInputs();
         return List.copyOf(sent);
+    }
+
+    /**
+     * Processes queued responses and pipe results, then returns all messages that the entity has published to a topic so
+     * far, in order. The kit accepts every message immediately.
+     *
+     * @param topic the name that the entity passed to {@link Entity#topic}
+     * @param type the class that it passed
+     * @throws UnserializableMessage if a message was published with another type
+     */
+    public <T> List<T> published(String topic, Class<T> type) {
+        host.processQueuedInputs();
+        return published.decode(topic, type);
     }
 
     /**

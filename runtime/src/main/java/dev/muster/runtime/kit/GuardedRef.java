@@ -6,7 +6,6 @@ import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 
@@ -16,36 +15,17 @@ import java.util.concurrent.Flow;
  */
 public final class GuardedRef<E extends Entity<E>> implements EntityRef<E> {
     private final SeedRun run;
+    private final String label;
     private final EntityRef<E> target;
 
-    public GuardedRef(SeedRun run, EntityRef<E> target) {
+    public GuardedRef(SeedRun run, String label, EntityRef<E> target) {
         this.run = run;
+        this.label = label;
         this.target = target;
     }
 
     private void requireUsable() {
-        // The other thread may swallow the exception, so the run has to fail as well.
-        run.cluster().runOnKitThread("sent a request to the entity [" + target.id() + "]", () -> {});
-        run.requireOpenCluster();
-    }
-
-    /** Returns a stage that belongs to this run, so that waiting for it later cannot run another kit. */
-    @SuppressWarnings("FutureReturnValueIgnored") // The callbacks cannot fail.
-    private <R> CompletionStage<R> bind(CompletionStage<R> reply) {
-        CompletableFuture<R> bound = run.cluster().scheduler().newFuture();
-        reply.whenComplete((value, failure) -> {
-            if (failure == null) {
-                bound.complete(value);
-            } else {
-                bound.completeExceptionally(failure);
-            }
-        });
-        bound.whenComplete((value, failure) -> {
-            if (bound.isCancelled()) {
-                reply.toCompletableFuture().cancel(false);
-            }
-        });
-        return bound;
+        run.requireUsable("sent a request to the entity [" + target.id() + "]");
     }
 
     @Override
@@ -56,13 +36,13 @@ public final class GuardedRef<E extends Entity<E>> implements EntityRef<E> {
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request) {
         requireUsable();
-        return bind(target.ask(request));
+        return run.bind(target.ask(request));
     }
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
         requireUsable();
-        return bind(target.ask(request, timeout));
+        return run.bind(target.ask(request, timeout));
     }
 
     @Override
@@ -80,10 +60,7 @@ public final class GuardedRef<E extends Entity<E>> implements EntityRef<E> {
     @Override
     public <R> Flow.Publisher<R> watch(Request<E, R> query) {
         Flow.Publisher<R> replies = target.watch(query);
-        return subscriber -> {
-            requireUsable();
-            replies.subscribe(subscriber);
-        };
+        return new GuardedPublisher<>(run, label, "the watch of " + query, replies);
     }
 
     @Override
@@ -101,13 +78,13 @@ public final class GuardedRef<E extends Entity<E>> implements EntityRef<E> {
             @Override
             public <R> CompletionStage<R> ask(Request<E, R> request) {
                 requireUsable();
-                return bind(once.ask(request));
+                return run.bind(once.ask(request));
             }
 
             @Override
             public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
                 requireUsable();
-                return bind(once.ask(request, timeout));
+                return run.bind(once.ask(request, timeout));
             }
         };
     }

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -30,6 +32,8 @@ public final class SeedRun implements AutoCloseable {
     private boolean hasNotedHeldUpWait;
     private boolean hasRunWithFaults;
     private boolean addsTraceToFailures;
+    /** What a subscriber has thrown, until the end of the step reports it. */
+    private @Nullable AssertionError subscriberFailure;
 
     /** Starts a run that skips the faults for which {@code isAllowed} is false. */
     public SeedRun(NodeDeclarations declarations, long seed, Predicate<FaultInjector.Strike> isAllowed) {
@@ -77,6 +81,51 @@ public final class SeedRun implements AutoCloseable {
         return cluster;
     }
 
+    /**
+     * Checks the use of an object that the test has kept.
+     *
+     * @param action what the caller does, as a predicate in the past tense
+     */
+    void requireUsable(String action) {
+        // Another thread may swallow the exception, so the run has to fail as well.
+        cluster.runOnKitThread(action, () -> {});
+        requireOpenCluster();
+    }
+
+    /** Returns a stage that belongs to this run, so that waiting for it later cannot run another kit. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The callbacks cannot fail.
+    <R> CompletionStage<R> bind(CompletionStage<R> reply) {
+        CompletableFuture<R> bound = cluster.scheduler().newFuture();
+        reply.whenComplete((value, failure) -> {
+            if (failure == null) {
+                bound.complete(value);
+            } else {
+                bound.completeExceptionally(failure);
+            }
+        });
+        bound.whenComplete((value, failure) -> {
+            if (bound.isCancelled()) {
+                reply.toCompletableFuture().cancel(false);
+            }
+        });
+        return bound;
+    }
+
+    /** Makes the run fail at the end of the current step, or else when it next runs or closes. */
+    void onSubscriberFailed(String source, Throwable thrown) {
+        if (subscriberFailure == null) {
+            subscriberFailure = failure("A subscriber of " + source + " failed: " + reasonOf(thrown), thrown);
+        }
+    }
+
+    private void throwIfSubscriberFailed() {
+        AssertionError failure = subscriberFailure;
+        subscriberFailure = null;
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
     public void addInvariant(String name, Runnable check) {
         requireOpenCluster();
         Objects.requireNonNull(name, "the name of an invariant must not be null");
@@ -88,6 +137,7 @@ public final class SeedRun implements AutoCloseable {
 
     private void afterStep() {
         watchdog.throwIfBlocked();
+        throwIfSubscriberFailed();
         hasRunWithFaults |= cluster.faults().isEnabled();
         if (!hasNotedHeldUpWait && cluster.scheduler().isAnyWaitHeldUp()) {
             hasNotedHeldUpWait = true;
@@ -175,7 +225,7 @@ public final class SeedRun implements AutoCloseable {
             throw new IllegalStateException("an ApplicationKit must be closed by the test, not by application code");
         }
         watchdog.close();
-        cluster.setAfterStep(() -> {});
+        cluster.setAfterStep(this::throwIfSubscriberFailed);
         try {
             cluster.scheduler().runAfterStepAction();
         } finally {

@@ -3,6 +3,7 @@ package dev.muster.runtime.kit;
 import dev.muster.membership.log.LogSanitizer;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.simulation.Trace;
+import dev.muster.sharding.subscription.TopicEntity;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -146,7 +147,8 @@ public final class TraceFormat {
     }
 
     private static String sanitize(String text) {
-        return LogSanitizer.sanitize(Unicode.abbreviate(text, MAX_TEXT_LENGTH));
+        return LogSanitizer.sanitize(
+                Unicode.abbreviate(text.replace(TopicEntity.TYPE_NAME + " [", "topic ["), MAX_TEXT_LENGTH));
     }
 
     /** Writes every character that could be Mermaid or HTML syntax as an entity code. */

@@ -39,8 +39,12 @@ final class Latencies {
 
     /** Runs {@code arrival} after the channel's latency. An injected delay is reported at {@code participant}. */
     void transmit(String channel, String participant, Runnable arrival) {
+        transmit(channel, participant, true, arrival);
+    }
+
+    void transmit(String channel, String participant, boolean mayBeDelayed, Runnable arrival) {
         long latencyNanos = isInstant ? 0 : faults.drawNanos("latency", channel, MIN_LATENCY, MAX_LATENCY);
-        if (faults.strikes(InjectedFault.DELAY, channel)) {
+        if (mayBeDelayed && faults.strikes(InjectedFault.DELAY, channel)) {
             long delayNanos = drawInjectedDelayNanos(channel);
             trace.addFault(
                     participant, () -> channel + " is delayed by " + TimeUnit.NANOSECONDS.toMillis(delayNanos) + " ms");

@@ -90,6 +90,8 @@ public final class SimulatedCluster implements AutoCloseable {
         actorSystem.setStore(store);
         scheduler.setOnClockAdvanced(this::sweepShardsIfDue);
         scheduler.setAfterStep(this::finishStep);
+        scheduler.setCanPostponeHeartbeats(() -> subscribingNodes().stream()
+                .allMatch(node -> node.openPolls().findLaggingSources().isEmpty()));
         testNodes.add(new SimulatedNode(this, SimulatedNode.TEST_INDEX, ++lastUid, application));
         for (int index = 0; index < options.nodeCount(); index++) {
             positions.add(new Position());
@@ -175,6 +177,13 @@ public final class SimulatedCluster implements AutoCloseable {
 
     List<SimulatedNode> testNodes() {
         return testNodes;
+    }
+
+    /** Returns all nodes on which a subscription may be open. */
+    List<SimulatedNode> subscribingNodes() {
+        List<SimulatedNode> nodes = runningNodes();
+        nodes.addAll(testNodes);
+        return nodes;
     }
 
     ProtocolTable protocolTableOf(SimulatedApplication release, List<EntityType<?>> types) {

@@ -12,6 +12,7 @@ import dev.muster.sharding.request.AskRegistry;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.PendingAsk;
 import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.request.WatchKey;
 import dev.muster.sharding.routing.EntityGateway;
 import dev.muster.sharding.routing.TellRetrier;
 import dev.muster.sharding.subscription.Subscriptions;
@@ -57,7 +58,10 @@ final class SimulatedGateway implements EntityGateway, EntityGateway.Route {
     public @Nullable Activation send(RequestDelivery delivery, @Nullable Activation cachedActivation) {
         node.cluster().runOnKitThread("sent a request to " + delivery.label(), () -> {
             if (delivery.replyTo() instanceof PendingAsk<?> ask) {
-                node.watchDeadline(ask, delivery.label());
+                node.scheduler().scheduleAsHeartbeatIf(ask.isPoll(), () -> node.watchDeadline(ask, delivery.label()));
+                if (delivery.key() instanceof WatchKey key) {
+                    node.openPolls().onSent(ask, new EntityName(delivery.entityType(), delivery.entityId()), key);
+                }
             }
             if (node.isRunning()) {
                 node.cluster().network().send(this, delivery);

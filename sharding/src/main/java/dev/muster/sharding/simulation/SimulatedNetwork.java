@@ -3,6 +3,8 @@ package dev.muster.sharding.simulation;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.codec.CborText;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.ProtocolRegistry;
 import dev.muster.sharding.codec.TypeProtocol;
@@ -16,6 +18,7 @@ import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.request.SettlementQueryKey;
 import dev.muster.sharding.request.WatchKey;
+import dev.muster.sharding.subscription.TopicEntity;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +27,14 @@ import org.jspecify.annotations.Nullable;
  * message is encoded, as between two JVMs. Requests from one node to one entity stay in order. Not thread safe.
  */
 final class SimulatedNetwork {
+    /**
+     * Faults strike polls only this long after the latest other request or call of the test. Otherwise an open
+     * subscription would turn a day of idle time into a day of faults.
+     */
+    private static final long POLL_FAULT_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(20);
+
     private final SimulatedCluster cluster;
+    private long activeAtNanos;
 
     /**
      * A request in flight.
@@ -60,7 +70,11 @@ final class SimulatedNetwork {
             if (isPoll()) {
                 return "a poll for updates";
             }
-            String request = String.valueOf(origin.protocol().decodeRequest((EncodedValue) delivery.request()));
+            Object decoded = origin.protocol().decodeRequest((EncodedValue) delivery.request());
+            if (decoded instanceof TopicEntity.Publish publish) {
+                return "publishes " + publish.type() + " " + CborText.of(new Cbor(publish.message()));
+            }
+            String request = String.valueOf(decoded);
             if (delivery.key() instanceof IdempotencyKey key) {
                 return request + " once [" + key.text() + "]";
             }
@@ -95,20 +109,43 @@ final class SimulatedNetwork {
                 replyTo.correlationId(),
                 cluster.scheduler().nanoTime() + TimeUnit.MILLISECONDS.toNanos(replyTo.remainingMillis()));
         cluster.trace().addToFingerprint(request.cbor().hashCode());
-        if (cluster.faults().strikes(InjectedFault.LOST_REQUEST, delivery.label())) {
+        if (!message.isPoll()) {
+            activeAtNanos = cluster.scheduler().nanoTime();
+        }
+        if (isExposedToFaults(message) && cluster.faults().strikes(InjectedFault.LOST_REQUEST, delivery.label())) {
             cluster.trace()
                     .addFault(
                             message.sender(), () -> message.describe() + " is lost on its way to " + delivery.label());
             return;
         }
         String channel = "a request from " + origin.node().name() + " to " + delivery.label();
-        cluster.latencies().transmit(channel, delivery.label(), () -> onArrival(message));
+        transmit(message, channel, () -> onArrival(message));
+    }
+
+    private boolean isExposedToFaults(Message message) {
+        return !message.isPoll() || isRecentlyActive();
+    }
+
+    /** Returns whether the test or the application has done something recently, as opposed to only polling. */
+    boolean isRecentlyActive() {
+        VirtualScheduler scheduler = cluster.scheduler();
+        return scheduler.nanoTime() - Math.max(activeAtNanos, scheduler.outerRunStartNanos())
+                <= POLL_FAULT_WINDOW_NANOS;
+    }
+
+    /** Transmits a request or its reply. */
+    private void transmit(Message message, String channel, Runnable arrival) {
+        cluster.scheduler()
+                .scheduleAsHeartbeatIf(
+                        message.isPoll(),
+                        () -> cluster.latencies()
+                                .transmit(channel, message.delivery().label(), isExposedToFaults(message), arrival));
     }
 
     private void onArrival(Message message) {
         SimulatedNode sentTo = message.sentTo();
         String receiver = message.delivery().label();
-        if (sentTo != null && sentTo.isRunning()) {
+        if (sentTo != null && sentTo.isRunning() && isExposedToFaults(message)) {
             cluster.injectClusterFault(sentTo, message.receiver());
         }
         if (sentTo != null && !sentTo.isRunning()) {
@@ -141,6 +178,7 @@ final class SimulatedNetwork {
         ReplyTo replyTo = message.correlationId() == 0
                 ? (OneWayReplyTo) (tell, reason) -> returnTell(message, target, reason)
                 : new NetworkReplyTo(message, target);
+        message.origin().node().openPolls().setOwner(delivery.replyTo(), owner);
         target.shard().deliver(delivery.withReplyTo(replyTo));
     }
 
@@ -153,7 +191,8 @@ final class SimulatedNetwork {
     private void returnReply(Message message, EncodedReply reply) {
         String replier = message.delivery().label();
         cluster.trace().addToFingerprint(reply.value().hashCode());
-        if (cluster.faults().strikes(InjectedFault.LOST_REPLY, replier)) {
+        message.origin().node().openPolls().setOwner(message.delivery().replyTo(), null);
+        if (isExposedToFaults(message) && cluster.faults().strikes(InjectedFault.LOST_REPLY, replier)) {
             cluster.trace().addFault(replier, () -> "the reply to " + message.describe() + " is lost");
             return;
         }
@@ -168,7 +207,7 @@ final class SimulatedNetwork {
     private void transmitToSender(Message message, Runnable arrival) {
         SimulatedNode node = message.origin().node();
         String replier = message.delivery().label();
-        cluster.latencies().transmit("a reply from " + replier + " to " + node.name(), replier, () -> {
+        transmit(message, "a reply from " + replier + " to " + node.name(), () -> {
             if (node.isRunning()) {
                 arrival.run();
             }

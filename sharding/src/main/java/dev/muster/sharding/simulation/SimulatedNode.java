@@ -71,6 +71,7 @@ public final class SimulatedNode
     private final ProtocolRegistry protocols;
     private final AskRegistry asks;
     private final Subscriptions subscriptions;
+    private final OpenPolls openPolls;
     private final StuckWorkflows stuckWorkflows = new StuckWorkflows();
     private final Map<String, SimulatedGateway> gateways = new LinkedHashMap<>();
     private final Map<Class<?>, SimulatedGateway> gatewaysByClass = new HashMap<>();
@@ -90,6 +91,7 @@ public final class SimulatedNode
         this.protocols = new ProtocolRegistry(config);
         this.asks = new AskRegistry(system(), ExecutionContext.fromExecutor(executor), this, protocols);
         this.subscriptions = new Subscriptions(asks, () -> executor, uid);
+        this.openPolls = new OpenPolls(cluster.scheduler());
         this.retiredTypes = config.hasPath("muster.retired-types")
                 ? Set.copyOf(config.getStringList("muster.retired-types"))
                 : Set.of();
@@ -155,6 +157,10 @@ public final class SimulatedNode
 
     Subscriptions subscriptions() {
         return subscriptions;
+    }
+
+    OpenPolls openPolls() {
+        return openPolls;
     }
 
     AskRegistry asks() {
@@ -283,6 +289,7 @@ public final class SimulatedNode
         gateway.shard().keepSweeping();
         if (isRunning
                 && activation.canPassivateEarly()
+                && (!activation.isWatched() || cluster.network().isRecentlyActive())
                 && cluster.faults().strikes(InjectedFault.PASSIVATION, activation.label())) {
             cluster.trace().addFault(activation.label(), () -> "is passivated");
             activation.requestPassivation();

@@ -17,6 +17,7 @@ import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.SupervisorStrategy;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +44,9 @@ public final class SimulatedShard {
     private @Nullable ActorRef ownerActor;
     private @Nullable ShardHost host;
     private boolean isHandingOff;
-    private boolean isSweepScheduled;
+    private @Nullable Cancellable nextSweep;
+    /** Whether all entities were watched, so that none could become idle, when the next sweep was scheduled. */
+    private boolean isSweepHeartbeat;
 
     SimulatedShard(SimulatedNode node, EntityTypeContext typeContext) {
         this.node = node;
@@ -114,14 +117,27 @@ public final class SimulatedShard {
     /** Makes sure that the clock stops for a sweep soon, as long as there is an entity that could become idle. */
     void keepSweeping() {
         boolean canBecomeIdle = typeContext.settings().remember() != Remember.ENTITIES;
-        long delayNanos = !canBecomeIdle || isSweepScheduled || activations().isEmpty() ? NEVER : nanosUntilNextSweep();
-        if (delayNanos != NEVER) {
-            isSweepScheduled = true;
-            node.scheduler().runAfter(delayNanos, () -> {
-                isSweepScheduled = false;
-                keepSweeping();
-            });
+        if (nextSweep != null && isSweepHeartbeat && !areAllWatched()) {
+            nextSweep.cancel();
+            nextSweep = null;
         }
+        long delayNanos =
+                !canBecomeIdle || nextSweep != null || activations().isEmpty() ? NEVER : nanosUntilNextSweep();
+        if (delayNanos != NEVER) {
+            isSweepHeartbeat = areAllWatched();
+            node.scheduler().scheduleAsHeartbeatIf(isSweepHeartbeat, () -> scheduleSweep(delayNanos));
+        }
+    }
+
+    private void scheduleSweep(long delayNanos) {
+        nextSweep = node.scheduler().runAfter(delayNanos, () -> {
+            nextSweep = null;
+            keepSweeping();
+        });
+    }
+
+    private boolean areAllWatched() {
+        return activations().stream().allMatch(Activation::isWatched);
     }
 
     private long nanosUntilNextSweep() {

@@ -7,6 +7,7 @@ import dev.muster.sharding.delivery.Outbox;
 import dev.muster.sharding.delivery.Reminders;
 import dev.muster.sharding.entity.Activation;
 import dev.muster.sharding.entity.EntityTypeContext;
+import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.saga.AwaitedInput;
 import dev.muster.sharding.saga.FanOutState;
 import dev.muster.sharding.saga.ParentLink;
@@ -58,6 +59,7 @@ public final class UnfinishedWork {
         }
         cluster.testNodes().forEach(node -> descriptions.addAll(node.describePendingAsks()));
         cluster.runningNodes().forEach(this::inspectMemory);
+        cluster.subscribingNodes().forEach(node -> inspectPolls(node.openPolls()));
         cluster.testNode().gateways().forEach(gateway -> inspectStore(gateway.typeContext()));
         descriptions.addAll(cluster.application().describeUnfinishedWork());
     }
@@ -104,6 +106,17 @@ public final class UnfinishedWork {
             }
         }
         return null;
+    }
+
+    private void inspectPolls(OpenPolls polls) {
+        for (EntityName source : polls.findLaggingSources()) {
+            String description = "the subscribers of " + source.type() + " [" + source.id() + "] have not caught up";
+            descriptions.add(description);
+            String failure = polls.findRecentFailure(source);
+            if (failure != null) {
+                lastFailures.put(description, failure);
+            }
+        }
     }
 
     private void inspectMemory(SimulatedNode node) {

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.SplittableRandom;
@@ -34,6 +35,9 @@ import scala.concurrent.duration.FiniteDuration;
  * jumps to the next timer. The loop itself therefore makes no random choice: runs differ because messages and store
  * operations get latencies from the seed.
  *
+ * <p>An open subscription has heartbeats, which would make idle time as expensive as busy time. Once nothing else has run
+ * for a while, the loop therefore postpones all of them, by the same amount, until shortly before the next other timer.
+ *
  * <p>Code that blocks on a reply runs the loop recursively, which lets other entities continue in the meantime, as they
  * would on a node. Not thread safe.
  */
@@ -58,8 +62,20 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     /** Longer delays are cut to this, so that adding one to the clock cannot overflow. */
     private static final Duration MAX_DELAY = Duration.ofDays(100 * 365);
 
+    /** Heartbeats are postponed only after this much quiet, in which an owner notices that its watchers have left. */
+    private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** Postponed heartbeats resume this long before the next timer, so that it finds every poll renewed. */
+    private static final long RESUME_LEAD_NANOS = TimeUnit.SECONDS.toNanos(15);
+
     private final Queue<Runnable> ready = new ArrayDeque<>();
     private final PriorityQueue<Timer> timers = new PriorityQueue<>();
+    private final PriorityQueue<Timer> heartbeats = new PriorityQueue<>();
+    private boolean isSchedulingHeartbeat;
+    private BooleanSupplier canPostponeHeartbeats = () -> false;
+    /** When the latest run began, or the latest timer fired that is not a heartbeat. */
+    private long busyAtNanos;
+
     private Instant wallClockOrigin = START;
     private long nowNanos;
     private long timerCount;
@@ -78,6 +94,8 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     private final AtomicLong generation = new AtomicLong();
     /** Counts the runs of the loop that are not recursive. */
     private long outerRunCount;
+
+    private long outerRunStartNanos;
     /** Increases with every task and every run, and is negated while the loop is not running. */
     private final AtomicLong progress = new AtomicLong();
     /** Stands for the thread that runs the current task. A recursive run of the loop gets a token of its own. */
@@ -86,7 +104,7 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     private @Nullable Error nestedError;
 
     private static final class Timer implements Cancellable, Comparable<Timer> {
-        private final long dueNanos;
+        private long dueNanos;
         private final long number;
         private @Nullable Runnable task;
         private boolean isCancelled;
@@ -126,9 +144,12 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
         thread = Thread.currentThread();
         generation.incrementAndGet();
         timers.clear();
+        heartbeats.clear();
+        canPostponeHeartbeats = () -> false;
         wallClockOrigin = START;
         nowNanos = 0;
         timerCount = 0;
+        outerRunStartNanos = 0;
         tasksInBusySecond = 0;
         random = new SplittableRandom(seed);
         onClockAdvanced = () -> {};
@@ -145,6 +166,11 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     /** Sets the action that runs whenever the clock has advanced, before any task runs at the new time. */
     void setOnClockAdvanced(Runnable action) {
         onClockAdvanced = action;
+    }
+
+    /** Sets the condition under which no subscription is waiting for a heartbeat in order to recover. */
+    void setCanPostponeHeartbeats(BooleanSupplier condition) {
+        canPostponeHeartbeats = condition;
     }
 
     /** Sets the action that runs after each step, which is a timer and all the tasks that it made ready. */
@@ -168,8 +194,23 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     /** Runs {@code task} after a delay. Timers that are due at the same instant run in the order of their creation. */
     public Cancellable runAfter(long delayNanos, Runnable task) {
         Timer timer = new Timer(deadlineAfter(delayNanos), timerCount++, task);
-        timers.add(timer);
+        (isSchedulingHeartbeat ? heartbeats : timers).add(timer);
         return timer;
+    }
+
+    @Override
+    public void scheduleAsHeartbeat(Runnable startTimers) {
+        scheduleAsHeartbeatIf(true, startTimers);
+    }
+
+    void scheduleAsHeartbeatIf(boolean isHeartbeat, Runnable startTimers) {
+        boolean outer = isSchedulingHeartbeat;
+        isSchedulingHeartbeat = isHeartbeat;
+        try {
+            startTimers.run();
+        } finally {
+            isSchedulingHeartbeat = outer;
+        }
     }
 
     private long deadlineAfter(long delayNanos) {
@@ -196,9 +237,11 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
         }
         if (depth == 0) {
             outerRunCount++;
+            outerRunStartNanos = nowNanos;
             progress.set(1 - progress.get());
         }
         long deadlineNanos = deadlineAfter(timeoutNanos);
+        busyAtNanos = nowNanos;
         Object outerToken = threadToken;
         threadToken = new Object();
         if (++depth > 1) {
@@ -280,6 +323,11 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
         return outerRunCount;
     }
 
+    /** Returns when the test last made the loop run. */
+    long outerRunStartNanos() {
+        return outerRunStartNanos;
+    }
+
     private void countTask() {
         progress.incrementAndGet();
         if (nowNanos / SECOND_NANOS != busySecond) {
@@ -293,17 +341,42 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     }
 
     private boolean startNextTimer(long deadlineNanos) {
-        while (!timers.isEmpty() && timers.element().dueNanos <= deadlineNanos) {
-            Timer timer = timers.remove();
-            Runnable task = timer.task;
-            if (task != null) {
-                timer.task = null;
-                advanceClockTo(timer.dueNanos);
-                ready.add(task);
-                return true;
+        Timer timer = findFirstPending(timers);
+        Timer heartbeat = findFirstPending(heartbeats);
+        if (heartbeat != null) {
+            postponeHeartbeatsIfIdle(
+                    heartbeat, Math.min(deadlineNanos, timer == null ? Long.MAX_VALUE : timer.dueNanos));
+        }
+        boolean isHeartbeat = heartbeat != null && (timer == null || heartbeat.compareTo(timer) < 0);
+        Timer next = isHeartbeat ? heartbeat : timer;
+        if (next == null || next.dueNanos > deadlineNanos) {
+            return false;
+        }
+        (isHeartbeat ? heartbeats : timers).remove();
+        Runnable task = Objects.requireNonNull(next.task);
+        next.task = null;
+        advanceClockTo(next.dueNanos);
+        busyAtNanos = isHeartbeat ? busyAtNanos : nowNanos;
+        ready.add(task);
+        return true;
+    }
+
+    /** Drops the canceled timers at the head of a queue, and returns the timer that follows them. */
+    private static @Nullable Timer findFirstPending(Queue<Timer> queue) {
+        while (!queue.isEmpty() && queue.element().task == null) {
+            queue.remove();
+        }
+        return queue.peek();
+    }
+
+    private void postponeHeartbeatsIfIdle(Timer first, long idleUntilNanos) {
+        long shiftNanos = idleUntilNanos - RESUME_LEAD_NANOS - first.dueNanos;
+        if (shiftNanos > 0 && nowNanos - busyAtNanos >= QUIET_NANOS && canPostponeHeartbeats.getAsBoolean()) {
+            // The same shift for all of them keeps the order of the queue.
+            for (Timer heartbeat : heartbeats) {
+                heartbeat.dueNanos += Math.min(shiftNanos, Long.MAX_VALUE - heartbeat.dueNanos);
             }
         }
-        return false;
     }
 
     private void advanceClockTo(long timeNanos) {
