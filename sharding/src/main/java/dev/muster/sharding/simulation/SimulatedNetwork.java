@@ -127,7 +127,7 @@ final class SimulatedNetwork {
     }
 
     /** Returns whether the test or the application has done something recently, as opposed to only polling. */
-    boolean isRecentlyActive() {
+    private boolean isRecentlyActive() {
         VirtualScheduler scheduler = cluster.scheduler();
         return scheduler.nanoTime() - Math.max(activeAtNanos, scheduler.outerRunStartNanos())
                 <= POLL_FAULT_WINDOW_NANOS;

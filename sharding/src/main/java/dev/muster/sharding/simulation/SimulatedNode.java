@@ -289,7 +289,6 @@ public final class SimulatedNode
         gateway.shard().keepSweeping();
         if (isRunning
                 && activation.canPassivateEarly()
-                && (!activation.isWatched() || cluster.network().isRecentlyActive())
                 && cluster.faults().strikes(InjectedFault.PASSIVATION, activation.label())) {
             cluster.trace().addFault(activation.label(), () -> "is passivated");
             activation.requestPassivation();
