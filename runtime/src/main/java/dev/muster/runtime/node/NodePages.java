@@ -34,6 +34,7 @@ public final class NodePages {
     private final List<EntityType<?>> types;
     private final BiConsumer<Node, Routes> applicationRoutes;
     private final WebToken token;
+    private final int maxStreams;
     private volatile @Nullable Routes routes;
     private volatile @Nullable WebServer server;
     private @Nullable Pages embedded;
@@ -41,7 +42,7 @@ public final class NodePages {
     /**
      * Reads the token, but opens no server yet.
      *
-     * @throws StartFailure if the token file cannot be used
+     * @throws StartFailure if the token file cannot be used, or the limit of streams is invalid
      */
     public NodePages(
             Config config,
@@ -55,7 +56,11 @@ public final class NodePages {
         this.lease = lease;
         this.types = types;
         this.applicationRoutes = applicationRoutes;
+        this.maxStreams = config.getInt("muster.web-max-streams");
         try {
+            if (maxStreams < 1) {
+                throw new IllegalArgumentException("muster.web-max-streams must be positive, was " + maxStreams);
+            }
             this.token = WebToken.fromFile(config.getString("muster.web-token-file"));
         } catch (IllegalArgumentException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
@@ -92,6 +97,16 @@ public final class NodePages {
         return embedded;
     }
 
+    int openStreamCount() {
+        Routes built = routes;
+        return built == null ? 0 : built.openStreamCount();
+    }
+
+    long cutOffStreamCount() {
+        Routes built = routes;
+        return built == null ? 0 : built.cutOffStreamCount();
+    }
+
     List<EventStream> eventStreams() {
         Routes built = routes;
         return built == null ? List.of() : built.streams();
@@ -104,7 +119,7 @@ public final class NodePages {
     private synchronized Routes getOrCreateRoutes(Node node) {
         Routes built = routes;
         if (built == null) {
-            built = token.newRoutes();
+            built = token.newRoutes().limitStreams(maxStreams);
             new StandardRoutes(node).addTo(built);
             applicationRoutes.accept(node, built);
             new AdminRoutes(node, types).addTo(built);

@@ -2,7 +2,6 @@ package dev.muster.runtime.web;
 
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,8 +64,6 @@ final class EventFrameQueue {
 
     /** One server-sent event. */
     record Frame(Kind kind, String name, String data) {
-        private static final Pattern LINE_END = Pattern.compile("\r\n|\r|\n");
-
         enum Kind {
             SNAPSHOT,
             EVENT
@@ -78,14 +75,8 @@ final class EventFrameQueue {
             }
         }
 
-        /** Formats the frame as {@code text/event-stream}, with one {@code data} field per line of the payload. */
-        String toWireFormat() {
-            StringBuilder text = new StringBuilder("event: ").append(name).append('\n');
-            boolean isOneLine = data.indexOf('\n') < 0 && data.indexOf('\r') < 0; // much faster than the pattern
-            for (String line : isOneLine ? new String[] {data} : LINE_END.split(data, -1)) {
-                text.append("data: ").append(line).append('\n');
-            }
-            return text.append('\n').toString();
+        ServerSentEvent toEvent() {
+            return new ServerSentEvent(null, name, data, null);
         }
     }
 }

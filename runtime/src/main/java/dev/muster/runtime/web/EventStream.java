@@ -1,14 +1,12 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.log.OneLineLogger;
-import java.io.IOException;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -23,46 +21,37 @@ import org.slf4j.Logger;
  * published. A <em>snapshot</em> represents current state: a client that connects or reconnects first receives the
  * latest snapshot of each name.
  *
- * <p>A slow client cannot delay the others. Each client has its own thread and a queue of {@value #QUEUED_FRAMES}
- * messages, and is disconnected if a write blocks for five seconds. Beyond {@value #MAX_CLIENTS} clients, new ones are
- * instructed to retry in five seconds. This class is thread safe.
+ * <p>A slow client cannot delay the others. Each client has a queue of {@value #QUEUED_FRAMES} messages. If that
+ * overflows, the client gets an event named {@code gap} in place of the oldest events. A client is disconnected if a
+ * write blocks for five seconds. Beyond the {@linkplain Routes#limitStreams limit of open streams}, new clients are
+ * instructed to retry. This class is thread safe.
  */
 public final class EventStream {
-    /** The maximum number of clients that one stream serves concurrently. */
+    /** The maximum number of clients of one route that {@link Pages#serve} accepts, because each blocks a thread. */
     public static final int MAX_CLIENTS = 64;
-    /** The capacity of each client's queue. When the queue is full, its oldest event is dropped. */
+    /** The capacity of each client's queue. When the queue is full, a {@code gap} event replaces its oldest event. */
     public static final int QUEUED_FRAMES = 64;
 
     static final String MEDIA_TYPE = "text/event-stream";
 
-    /**
-     * A rejected client gets status 200 and a stream that ends at once, because browsers reconnect after that but not
-     * after an error status.
-     */
-    private static final String FULL_RESPONSE =
-            ": this node serves " + MAX_CLIENTS + " clients of this stream already\nretry: 5000\n\n";
-
-    private static final String CLOSED_RESPONSE = ": this node is closing\nretry: 5000\n\n";
-
-    static final long WRITE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final ServerSentEvent GAP =
+            new ServerSentEvent(null, "gap", EncodingSubscription.reasonJson("FELL_BEHIND"), null);
 
     private static final Logger LOG = OneLineLogger.of(EventStream.class);
 
     private final Supplier<String> snapshot;
     private final Function<WebRequest, AutoCloseable> onConnect;
-    private final List<EventStreamClient> clients = new CopyOnWriteArrayList<>();
+    private final Set<ClientQueue> clients = ConcurrentHashMap.newKeySet();
     /**
      * The latest snapshots, for clients that connect later. Its monitor guards both publishing and registration, so
      * that a connecting client misses no snapshot.
      */
     private final EventFrameQueue latestSnapshots = new EventFrameQueue(QUEUED_FRAMES);
 
-    private final AtomicInteger admittedCount = new AtomicInteger();
     private final AtomicBoolean isRefreshing = new AtomicBoolean();
     private final AtomicLong cutOff = new AtomicLong();
     private final AtomicLong dropped = new AtomicLong();
     private @Nullable String lastSnapshot;
-    private volatile boolean isClosed;
 
     EventStream(Supplier<String> snapshot, Function<WebRequest, AutoCloseable> onConnect) {
         this.snapshot = snapshot;
@@ -71,7 +60,7 @@ public final class EventStream {
 
     /**
      * Sends an event to all connected clients, without waiting for them. If a client's queue is full, its oldest event
-     * is dropped.
+     * is dropped, and the client gets a {@code gap} event.
      *
      * @param name the event name, a non-empty single line
      * @param data the payload, which may have several lines
@@ -108,10 +97,7 @@ public final class EventStream {
         return cutOff.get();
     }
 
-    /**
-     * Returns the total number of messages that were dropped from the queues of slow clients. A client's drops are
-     * added when it disconnects.
-     */
+    /** Returns the total number of messages that were dropped from the queues of slow clients. */
     public long dropped() {
         return dropped.get();
     }
@@ -120,49 +106,20 @@ public final class EventStream {
         clients.forEach(client -> client.offer(frame));
     }
 
-    /**
-     * Connects a client, or turns it away if the stream is full or closed. Does not block on the client.
-     *
-     * @return a future that completes when the client has disconnected
-     */
-    CompletableFuture<Void> accept(HttpCall call, WebRequest request) throws IOException {
-        if (admittedCount.incrementAndGet() > MAX_CLIENTS || isClosed) {
-            admittedCount.decrementAndGet();
-            call.send(WebResponse.of(200, MEDIA_TYPE, isClosed ? CLOSED_RESPONSE : FULL_RESPONSE));
-            return CompletableFuture.completedFuture(null);
-        }
-        try {
-            EventStreamClient client = new EventStreamClient(
-                    call.startStream(MEDIA_TYPE), () -> onClientConnected(request), this::onClientDisconnected);
-            register(client);
-            return client.start();
-        } catch (IOException | RuntimeException e) {
-            admittedCount.decrementAndGet();
-            throw e;
-        }
+    StreamRoute toRoute() {
+        return new StreamRoute(request -> subscriber -> connect(request, subscriber), true, cutOff);
     }
 
-    /** Runs on the client's own thread, because taking a snapshot may be slow and must not block a request thread. */
-    private AutoCloseable onClientConnected(WebRequest request) {
-        publishSnapshotIfChanged();
-        return onConnect.apply(request);
-    }
-
-    private void register(EventStreamClient client) {
+    /** Runs on a thread that may block. The subscriber cancels only after this method has returned or thrown. */
+    private void connect(WebRequest request, Flow.Subscriber<? super ServerSentEvent> subscriber) {
+        ClientQueue client = new ClientQueue(subscriber);
         synchronized (latestSnapshots) {
-            if (isClosed) {
-                client.stop();
-            }
             latestSnapshots.frames().forEach(client::offer);
             clients.add(client);
         }
-    }
-
-    private void onClientDisconnected(EventStreamClient client) {
-        if (clients.remove(client)) {
-            admittedCount.decrementAndGet();
-            dropped.addAndGet(client.droppedFrames());
-        }
+        subscriber.onSubscribe(client);
+        publishSnapshotIfChanged();
+        client.session = onConnect.apply(request);
     }
 
     /**
@@ -181,24 +138,6 @@ public final class EventStream {
         }
     }
 
-    /** Disconnects every client whose current write has exceeded {@link #WRITE_TIMEOUT_NANOS}. */
-    void disconnectStalledClients(long nowNanos) {
-        for (EventStreamClient client : clients) {
-            if (client.isStalled(nowNanos, WRITE_TIMEOUT_NANOS)) {
-                cutOff.incrementAndGet();
-                client.stop();
-            }
-        }
-    }
-
-    /** Disconnects all clients and rejects new ones, without waiting for a snapshot in progress. */
-    void close() {
-        synchronized (latestSnapshots) {
-            isClosed = true;
-            clients.forEach(EventStreamClient::stop);
-        }
-    }
-
     private synchronized void publishSnapshotIfChanged() {
         try {
             String current = snapshot.get();
@@ -208,6 +147,59 @@ public final class EventStream {
             }
         } catch (Throwable e) {
             LOG.warn("Failed to take a snapshot for an event stream", e);
+        }
+    }
+
+    /** The subscription of one {@link EventStreamClient}, whose {@code onNext} is safe to call under a lock. */
+    private final class ClientQueue implements Flow.Subscription {
+        private final Flow.Subscriber<? super ServerSentEvent> subscriber;
+        private final EventFrameQueue queue = new EventFrameQueue(QUEUED_FRAMES);
+        private long demand;
+        private boolean hasGap;
+        private volatile @Nullable AutoCloseable session;
+
+        ClientQueue(Flow.Subscriber<? super ServerSentEvent> subscriber) {
+            this.subscriber = subscriber;
+        }
+
+        synchronized void offer(EventFrameQueue.Frame frame) {
+            long droppedBefore = queue.droppedCount();
+            queue.offer(frame);
+            if (queue.droppedCount() > droppedBefore) {
+                hasGap = true;
+                dropped.incrementAndGet();
+            }
+            deliver();
+        }
+
+        @Override
+        public synchronized void request(long count) {
+            demand += count;
+            deliver();
+        }
+
+        private void deliver() {
+            while (demand > 0 && queue.size() > 0) {
+                ServerSentEvent next =
+                        hasGap ? GAP : Objects.requireNonNull(queue.poll()).toEvent();
+                hasGap = false;
+                demand--;
+                subscriber.onNext(next);
+            }
+        }
+
+        @Override
+        public void cancel() {
+            AutoCloseable resource = session;
+            try {
+                if (resource != null) {
+                    resource.close();
+                }
+            } catch (Exception e) {
+                LOG.warn("Failed to close the resource of an event stream's client", e);
+            } finally {
+                clients.remove(this);
+            }
         }
     }
 }

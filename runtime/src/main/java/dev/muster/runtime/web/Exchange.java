@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * An HTTP request and the means to respond to it, independent of any web server. Implement this interface as an adapter
@@ -29,11 +30,19 @@ public interface Exchange {
     /** Returns the first value of a request header, or an empty value if the header is absent. */
     Optional<String> header(String name);
 
+    /**
+     * Returns the names of the request headers that handlers can read. By default, these are {@code Authorization},
+     * {@code Cookie} and {@code Last-Event-ID}.
+     */
+    default Set<String> headerNames() {
+        return Set.of("Authorization", "Cookie", "Last-Event-ID");
+    }
+
     /** Returns the stream from which to read the request body. */
     InputStream body() throws IOException;
 
     /**
-     * Sends the status and the headers. Muster calls this method once per request.
+     * Sends the status and the headers. Muster calls this method once per request, possibly from another thread.
      *
      * @param bodyBytes the length of the body, or {@link #STREAM}
      * @return the stream for the response body; Muster may write to it from another thread, and closes it when the

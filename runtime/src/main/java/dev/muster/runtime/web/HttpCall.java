@@ -92,12 +92,19 @@ final class HttpCall {
                     Routes.decodePath(rawPath),
                     match.parameters(),
                     WebRequest.parseQuery(exchange.rawQuery()),
-                    Utf8.decode(ByteBuffer.wrap(body), "body"));
+                    Utf8.decode(ByteBuffer.wrap(body), "body"),
+                    readHeaders());
             return true;
         } catch (IllegalArgumentException e) {
             reject(WebResponse.problem(400, "cannot read the request: " + e.getMessage()));
             return false;
         }
+    }
+
+    private Map<String, String> readHeaders() {
+        Map<String, String> values = new TreeMap<>();
+        exchange.headerNames().forEach(name -> exchange.header(name).ifPresent(value -> values.put(name, value)));
+        return values;
     }
 
     /** Returns whether the matched route's handler never blocks. Call this only after the request has been read. */
@@ -108,14 +115,16 @@ final class HttpCall {
     /**
      * Runs the handler and sends its response. Call this only after the request has been read.
      *
+     * @param isCallerBlocked whether the calling thread will wait for the result
      * @param beforeSending runs after the handler has returned, when any further delay is the client's fault
      * @return a future that completes when the response has ended; it is already complete except for an event stream
      */
-    CompletableFuture<Void> respond(Runnable beforeSending) throws IOException {
+    CompletableFuture<Void> respond(OpenStreams streams, boolean isCallerBlocked, Runnable beforeSending)
+            throws IOException {
         Routes.Route found = Objects.requireNonNull(route);
         WebRequest parsedRequest = Objects.requireNonNull(request);
         if (found.stream() != null && parsedRequest.method().equals("GET")) {
-            return found.stream().accept(this, parsedRequest);
+            return streams.accept(this, parsedRequest, found.stream(), isCallerBlocked);
         }
         WebResponse response = invokeHandler(found.handler(), parsedRequest);
         // Writing from an interrupted thread closes the connection, so clear the flag until the response has been sent.
@@ -210,15 +219,23 @@ final class HttpCall {
     private static WebResponse invokeHandler(Handler handler, WebRequest request) {
         try {
             return Objects.requireNonNull(handler.handle(request), "the handler returned null");
-        } catch (IllegalArgumentException e) {
-            return WebResponse.problem(400, String.valueOf(e.getMessage()));
-        } catch (InterruptedException e) {
+        } catch (Throwable e) {
+            return toErrorResponse(e, request);
+        }
+    }
+
+    /** Returns the response for what a handler has thrown. */
+    static WebResponse toErrorResponse(Throwable thrown, WebRequest request) {
+        if (thrown instanceof HttpProblem problem) {
+            return WebResponse.problem(problem.status(), String.valueOf(problem.getMessage()));
+        } else if (thrown instanceof IllegalArgumentException) {
+            return WebResponse.problem(400, String.valueOf(thrown.getMessage()));
+        } else if (thrown instanceof InterruptedException) {
             Thread.currentThread().interrupt();
             return WebResponse.problem(503, "the node is closing");
-        } catch (Throwable e) {
-            LOG.warn("The handler for [{}] [{}] failed", request.method(), request.path(), e);
-            return WebResponse.problem(500, "the request failed; see the node's log for the cause");
         }
+        LOG.warn("The handler for [{}] [{}] failed", request.method(), request.path(), thrown);
+        return WebResponse.problem(500, "the request failed; see the node's log for the cause");
     }
 
     /**

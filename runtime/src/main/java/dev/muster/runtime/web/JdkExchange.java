@@ -8,6 +8,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Adapts a request of the JDK's HTTP server to {@link Exchange}. */
@@ -21,15 +22,36 @@ final class JdkExchange implements Exchange {
 
     private final HttpExchange exchange;
 
+    /** The server's task that reads a request from this connection. */
+    private final Runnable readTask;
+
     private volatile boolean isComplete;
 
-    JdkExchange(HttpExchange exchange) {
+    JdkExchange(HttpExchange exchange, Runnable readTask) {
         this.exchange = exchange;
+        this.readTask = readTask;
     }
 
-    /** Returns whether the whole response was written and closed without a failure. */
-    boolean isComplete() {
-        return isComplete;
+    /**
+     * Ends the exchange, and drops its connection unless the whole response was sent. Call this once, from any thread.
+     *
+     * <p>The JDK's server forgets a broken connection only if its task for reading a request fails. After
+     * {@link HttpExchange#close} alone, it keeps the connection's buffers forever. This method therefore runs that task
+     * again on an interrupted thread, where its first read closes the channel and fails.
+     */
+    void finish() {
+        if (isComplete) {
+            return;
+        }
+        boolean wasInterrupted = Thread.interrupted();
+        Thread.currentThread().interrupt();
+        try {
+            readTask.run();
+        } finally {
+            if (!wasInterrupted) {
+                Thread.interrupted();
+            }
+        }
     }
 
     @Override
@@ -53,6 +75,11 @@ final class JdkExchange implements Exchange {
     }
 
     @Override
+    public Set<String> headerNames() {
+        return exchange.getRequestHeaders().keySet();
+    }
+
+    @Override
     public InputStream body() {
         return exchange.getRequestBody();
     }
@@ -60,7 +87,8 @@ final class JdkExchange implements Exchange {
     @Override
     public OutputStream respond(int status, Map<String, String> headers, long bodyBytes) throws IOException {
         headers.forEach(exchange.getResponseHeaders()::set);
-        if (bodyBytes > 0 && !HAS_NO_DELAY) {
+        // After a stream, a new connection lets a load balancer choose another node.
+        if (bodyBytes == STREAM || (bodyBytes > 0 && !HAS_NO_DELAY)) {
             exchange.getResponseHeaders().set("Connection", "close");
         }
         // The JDK uses the opposite convention: 0 means a stream, and -1 means no body.
@@ -104,10 +132,10 @@ final class JdkExchange implements Exchange {
                     if (bodyBytes != 0) {
                         out.flush(); // HttpExchange.close would hide a failure.
                     }
-                    isComplete = !hasFailed;
                 } finally {
                     exchange.close();
                 }
+                isComplete = !hasFailed && !Thread.currentThread().isInterrupted();
             }
         };
     }

@@ -4,6 +4,8 @@ import dev.muster.membership.address.HostName;
 import dev.muster.membership.log.OneLineLogger;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -28,6 +30,7 @@ public final class Pages implements AutoCloseable {
 
     private final Routes routes;
     private final List<HostName> names;
+    private final OpenStreams streams;
     private final ScheduledExecutorService ticker =
             Executors.newSingleThreadScheduledExecutor(daemonThreadFactory("muster-web-ticker"));
 
@@ -51,32 +54,53 @@ public final class Pages implements AutoCloseable {
     public Pages(Routes routes, List<String> names) {
         this.routes = routes;
         this.names = names.stream().map(HostName::of).toList();
-        scheduleOnTick(() -> routes.streams().forEach(stream -> {
-            stream.disconnectStalledClients(System.nanoTime());
-            stream.refreshSnapshotAsync(samplers);
-        }));
+        this.streams = new OpenStreams(routes.streamLimit(), ticker);
+        scheduleOnTick(() -> {
+            streams.tick(System.nanoTime());
+            routes.streams().forEach(stream -> stream.refreshSnapshotAsync(samplers));
+        });
     }
 
     /**
      * Handles one request on the calling thread, and blocks until the response is complete. For an event stream, that
-     * is when the client disconnects or this instance is closed.
+     * is when the client disconnects or this instance is closed. Each route therefore accepts only
+     * {@value EventStream#MAX_CLIENTS} streams through this method; use {@link #serveAsync} for more.
      *
      * @throws IOException if reading the request or writing the response fails, for example because the client has
      *     disconnected
      */
     public void serve(Exchange exchange) throws IOException {
+        handle(exchange, true).join();
+    }
+
+    /**
+     * Handles one request like {@link #serve}, but does not wait for the end of an event stream. Other threads respond
+     * to the exchange, so it must stay usable until the result completes.
+     *
+     * @return a stage that completes when the response has ended, whether or not the client has received all of it
+     * @throws IOException if reading the request or writing the response fails on the calling thread
+     */
+    public CompletionStage<Void> serveAsync(Exchange exchange) throws IOException {
+        return handle(exchange, false).minimalCompletionStage();
+    }
+
+    private CompletableFuture<Void> handle(Exchange exchange, boolean isCallerBlocked) throws IOException {
         HttpCall call = new HttpCall(exchange, routes, HostPolicy.SAME_ORIGIN_POLICY, names);
-        if (call.readRequest()) {
-            call.respond(() -> {}).join();
-        }
+        return call.readRequest()
+                ? call.respond(streams, isCallerBlocked, () -> {})
+                : CompletableFuture.completedFuture(null);
+    }
+
+    OpenStreams streams() {
+        return streams;
     }
 
     /** Ends all event streams and rejects new ones. Other requests are still served. */
     @Override
     public void close() {
+        streams.close();
         ticker.shutdownNow();
         samplers.shutdownNow();
-        routes.streams().forEach(EventStream::close);
     }
 
     /** Runs a task every {@value #TICK_INTERVAL_MILLIS} ms until this instance is closed. */

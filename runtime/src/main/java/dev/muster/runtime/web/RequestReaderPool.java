@@ -2,13 +2,13 @@ package dev.muster.runtime.web;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The thread pool that reads requests for the JDK's HTTP server.
@@ -30,6 +30,8 @@ final class RequestReaderPool implements Executor {
     static final long READ_TIMEOUT_UNDER_LOAD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     static final int MAX_QUEUED_REQUESTS = 256;
+
+    private static final ThreadLocal<Runnable> CURRENT_TASK = new ThreadLocal<>();
 
     private final HandOffQueue queue = new HandOffQueue();
     private final ThreadPoolExecutor threads;
@@ -70,30 +72,23 @@ final class RequestReaderPool implements Executor {
 
     private void runWithReadTimeout(Runnable exchange) {
         readStartNanosByThread.put(Thread.currentThread(), System.nanoTime());
+        CURRENT_TASK.set(exchange);
         try {
             exchange.run();
         } finally {
+            CURRENT_TASK.remove();
             markRequestRead();
         }
+    }
+
+    /** Returns the server's task that the current thread is running, or null if it is not reading a request. */
+    static @Nullable Runnable currentTask() {
+        return CURRENT_TASK.get();
     }
 
     /** Records that the current thread has read its complete request, so that the read timeout no longer applies. */
     void markRequestRead() {
         readStartNanosByThread.remove(Thread.currentThread());
-    }
-
-    /** Blocks a thread until its response has ended. Meanwhile it does not count toward {@link #MAX_THREADS}. */
-    void awaitResponse(CountDownLatch ended) throws InterruptedException {
-        adjustMaxThreads(1);
-        try {
-            ended.await();
-        } finally {
-            adjustMaxThreads(-1);
-        }
-    }
-
-    private synchronized void adjustMaxThreads(int delta) {
-        threads.setMaximumPoolSize(threads.getMaximumPoolSize() + delta);
     }
 
     /** Interrupts the threads whose request is overdue, which closes their connections. */

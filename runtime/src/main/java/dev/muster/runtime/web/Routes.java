@@ -6,8 +6,10 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class Routes {
     private final List<Route> routes;
     private final List<EventStream> streams;
+    private final StreamLimit streamLimit;
     private final WebToken token;
     private final boolean needsToken;
 
@@ -39,12 +42,18 @@ public final class Routes {
     }
 
     Routes(WebToken token) {
-        this(new ArrayList<>(), new ArrayList<>(), token, false);
+        this(new ArrayList<>(), new ArrayList<>(), new StreamLimit(), token, false);
     }
 
-    private Routes(List<Route> routes, List<EventStream> streams, WebToken token, boolean needsToken) {
+    private Routes(
+            List<Route> routes,
+            List<EventStream> streams,
+            StreamLimit streamLimit,
+            WebToken token,
+            boolean needsToken) {
         this.routes = routes;
         this.streams = streams;
+        this.streamLimit = streamLimit;
         this.token = token;
         this.needsToken = needsToken;
     }
@@ -55,7 +64,7 @@ public final class Routes {
      * token. Routes that are added to this object directly are not affected.
      */
     public Routes withToken() {
-        return new Routes(routes, streams, token, true);
+        return new Routes(routes, streams, streamLimit, token, true);
     }
 
     /** Adds a route for GET and HEAD requests, and returns this table. The handler may block. */
@@ -93,6 +102,25 @@ public final class Routes {
     }
 
     /**
+     * Adds a route that streams a watch, the events of an entity or a topic to browsers, and returns this table.
+     *
+     * <pre>{@code
+     * routes.events("/orders/{id}/status", request -> ServerSentEvents.of(
+     *         node.entity(Order.class, request.parameter("id")).watch(new Order.GetStatus())));
+     * }</pre>
+     *
+     * <p>An open stream occupies no thread. The subscription advances only as fast as the client reads, and is canceled
+     * when the client has left, or when a write has blocked for five seconds. A client beyond the
+     * {@linkplain #limitStreams limit} gets status 503.
+     */
+    public Routes events(String path, EventsHandler handler) {
+        StreamRoute.Source source =
+                request -> Objects.requireNonNull(handler.open(request), "the handler returned null")
+                        .open(request.header("Last-Event-ID").orElse(null));
+        return addStreamRoute(path, new StreamRoute(source, false, new AtomicLong()));
+    }
+
+    /**
      * Adds a route that serves server-sent events. Each client receives the supplier's value as an event named
      * {@code snapshot} when it connects, and again whenever the value changes.
      *
@@ -107,19 +135,56 @@ public final class Routes {
     /**
      * Adds a route like {@link #events(String, Supplier)}, with a callback for clients that connect and disconnect.
      *
-     * @param onConnect called on the client's own thread when it has connected; the returned resource is closed when
+     * @param onConnect called on a background thread when a client has connected; the returned resource is closed when
      *     the client disconnects
      * @return the stream, on which further events can be published
      */
     public EventStream events(String path, Supplier<String> snapshot, Function<WebRequest, AutoCloseable> onConnect) {
         EventStream stream = new EventStream(snapshot, onConnect);
         streams.add(stream);
-        addRoute("GET", path, request -> WebResponse.of(200, EventStream.MEDIA_TYPE, ""), stream, true);
+        addStreamRoute(path, stream.toRoute());
         return stream;
     }
 
+    /**
+     * Sets how many event streams may be open on all routes together, and returns this table. The default is 10,000; a
+     * node sets it to {@code muster.web-max-streams}.
+     *
+     * @throws IllegalArgumentException if the number is not positive
+     */
+    public Routes limitStreams(int max) {
+        if (max < 1) {
+            throw new IllegalArgumentException("the limit of open streams must be positive, was " + max);
+        }
+        streamLimit.setMax(max);
+        return this;
+    }
+
+    /** Returns the number of open event streams on all routes. Thread safe. */
+    public int openStreamCount() {
+        return streamLimit.open();
+    }
+
+    /** Returns how many clients of event streams were disconnected because they stopped reading. Thread safe. */
+    public long cutOffStreamCount() {
+        return routes.stream()
+                .map(Route::stream)
+                .filter(Objects::nonNull)
+                .mapToLong(stream -> stream.cutOff().get())
+                .sum();
+    }
+
+    StreamLimit streamLimit() {
+        return streamLimit;
+    }
+
+    /** The route's ordinary handler serves only HEAD requests. */
+    private Routes addStreamRoute(String path, StreamRoute stream) {
+        return addRoute("GET", path, request -> WebResponse.of(200, EventStream.MEDIA_TYPE, ""), stream, true);
+    }
+
     private Routes addRoute(
-            String method, String path, Handler handler, @Nullable EventStream stream, boolean isQuick) {
+            String method, String path, Handler handler, @Nullable StreamRoute stream, boolean isQuick) {
         if (!path.startsWith("/")) {
             throw new IllegalArgumentException("path must start with '/', was " + path);
         }
@@ -128,7 +193,7 @@ public final class Routes {
         return this;
     }
 
-    /** Returns the event streams that have been added to this table. */
+    /** Returns the streams that {@link #events(String, Supplier)} has added to this table. */
     public List<EventStream> streams() {
         return List.copyOf(streams);
     }
@@ -198,7 +263,7 @@ public final class Routes {
             String method,
             List<String> segments,
             Handler handler,
-            @Nullable EventStream stream,
+            @Nullable StreamRoute stream,
             boolean isQuick,
             @Nullable WebToken token) {
         /** Returns whether this is a health or monitoring route, as opposed to one for browsers. */

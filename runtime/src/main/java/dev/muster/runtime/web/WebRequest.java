@@ -13,13 +13,40 @@ import java.util.TreeMap;
  * @param parameters the values of the route's {@code {name}} segments, by name
  * @param query the decoded query parameters; if a name is repeated, the last value wins
  * @param body the body as UTF-8 text of at most {@link WebServer#MAX_BODY_BYTES} bytes; empty if the request has none
+ * @param headers the first value of each request header, by its name in any case
  */
 public record WebRequest(
-        String method, String path, Map<String, String> parameters, Map<String, String> query, String body) {
+        String method,
+        String path,
+        Map<String, String> parameters,
+        Map<String, String> query,
+        String body,
+        Map<String, String> headers) {
     /** Creates a request with unmodifiable copies of the maps. */
     public WebRequest {
         parameters = Collections.unmodifiableMap(new TreeMap<>(parameters));
         query = Collections.unmodifiableMap(new TreeMap<>(query));
+        Map<String, String> ignoringCase = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        ignoringCase.putAll(headers);
+        headers = Collections.unmodifiableMap(ignoringCase);
+    }
+
+    /** Creates a request without headers. */
+    public WebRequest(
+            String method, String path, Map<String, String> parameters, Map<String, String> query, String body) {
+        this(method, path, parameters, query, body, Map.of());
+    }
+
+    /** Returns the first value of a header, or an empty value if the request does not have it. */
+    public Optional<String> header(String name) {
+        return Optional.ofNullable(headers.get(name));
+    }
+
+    /** Omits the headers, because they may contain credentials. */
+    @Override
+    public String toString() {
+        return "WebRequest[method=" + method + ", path=" + path + ", parameters=" + parameters + ", query=" + query
+                + ", body=" + body + "]";
     }
 
     /**

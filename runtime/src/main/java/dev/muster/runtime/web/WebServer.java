@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -134,25 +133,24 @@ public final class WebServer implements AutoCloseable {
     }
 
     /**
-     * The JDK's server releases a broken connection only if this method throws. After {@link HttpExchange#close} alone,
-     * it keeps the connection's buffers forever. The thread therefore stays in this method until the response has
-     * ended, even if another thread writes it. The limits on handlers and event streams bound the number of such
-     * threads.
+     * Reads a request and starts its response. No thread waits for the response: whichever ends it calls
+     * {@link JdkExchange#finish}. If this method throws, the JDK's server drops the connection.
      */
     private void handleExchange(HttpExchange exchange) throws IOException {
+        Runnable readTask = RequestReaderPool.currentTask();
+        if (readTask == null || Thread.currentThread().isInterrupted()) {
+            // JdkExchange.finish has found a pipelined request in the buffer of a broken connection.
+            throw new IOException("the connection is being dropped");
+        }
         try {
-            readAndDispatch(exchange);
+            readAndDispatch(exchange, new JdkExchange(exchange, readTask));
         } catch (RuntimeException | Error e) {
             LOG.warn("Failed to serve an HTTP request", e);
             throw new IOException("failed to serve an HTTP request", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("the server is closing", e);
         }
     }
 
-    private void readAndDispatch(HttpExchange exchange) throws IOException, InterruptedException {
-        JdkExchange adapter = new JdkExchange(exchange);
+    private void readAndDispatch(HttpExchange exchange, JdkExchange adapter) throws IOException {
         HttpCall call = new HttpCall(adapter, routes, policy.contentSecurityPolicy(), policy.names());
         WebResponse rejection = checkHostHeader(exchange, call);
         if (rejection != null) {
@@ -164,29 +162,26 @@ public final class WebServer implements AutoCloseable {
         }
         readers.markRequestRead();
         Executor executor = call.isQuick() ? Runnable::run : handlers;
-        CountDownLatch ended = new CountDownLatch(1);
         try {
-            executor.execute(() -> runHandler(call, ended));
+            executor.execute(() -> runHandler(call, adapter));
         } catch (RejectedExecutionException e) {
             String reason = handlers.isShutdown() ? "the node is closing" : "too many requests are already waiting";
             call.send(WebResponse.problem(503, reason).with("Retry-After", "5"));
-            return;
-        }
-        readers.awaitResponse(ended);
-        if (!adapter.isComplete()) {
-            throw new IOException("the response was not sent completely");
         }
     }
 
-    private void runHandler(HttpCall call, CountDownLatch ended) {
+    private void runHandler(HttpCall call, JdkExchange adapter) {
         try {
-            Object unused = call.respond(() -> writeStartNanosByThread.put(Thread.currentThread(), System.nanoTime()))
-                    .whenComplete((done, failure) -> ended.countDown());
+            Object unused = call.respond(
+                            pages.streams(),
+                            false,
+                            () -> writeStartNanosByThread.put(Thread.currentThread(), System.nanoTime()))
+                    .whenComplete((done, failure) -> adapter.finish());
         } catch (IOException e) {
             LOG.debug("An HTTP client disconnected: [{}]", e.toString());
-            ended.countDown();
+            adapter.finish();
         } catch (Throwable e) {
-            ended.countDown();
+            adapter.finish();
             LOG.warn("Failed to serve an HTTP request", e);
         } finally {
             writeStartNanosByThread.remove(Thread.currentThread());

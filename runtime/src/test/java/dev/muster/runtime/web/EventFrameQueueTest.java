@@ -53,10 +53,13 @@ class EventFrameQueueTest {
 
     @Test
     void data_of_several_lines_is_sent_as_one_event() {
-        assertThat(new Frame(Frame.Kind.EVENT, "note", "one\ntwo").toWireFormat())
+        assertThat(new Frame(Frame.Kind.EVENT, "note", "one\ntwo").toEvent().toWireFormat())
                 .isEqualTo("event: note\ndata: one\ndata: two\n\n");
-        assertThat(new Frame(Frame.Kind.EVENT, "note", "").toWireFormat()).isEqualTo("event: note\ndata: \n\n");
-        assertThat(new Frame(Frame.Kind.EVENT, "note", "one\r\n\rtwo\n").toWireFormat())
+        assertThat(new Frame(Frame.Kind.EVENT, "note", "").toEvent().toWireFormat())
+                .isEqualTo("event: note\ndata: \n\n");
+        assertThat(new Frame(Frame.Kind.EVENT, "note", "one\r\n\rtwo\n")
+                        .toEvent()
+                        .toWireFormat())
                 .isEqualTo("event: note\ndata: one\ndata: \ndata: two\ndata: \n\n");
     }
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 
 class EventStreamTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final int MAX_STREAMS = 100;
     private static final int MAX_HEARTBEATS = 25;
 
     private final AtomicReference<String> view = new AtomicReference<>("first");
@@ -48,7 +49,7 @@ class EventStreamTest {
 
     @BeforeEach
     void start() throws IOException {
-        Routes routes = new Routes();
+        Routes routes = new Routes().limitStreams(MAX_STREAMS);
         stream = routes.events("/events", () -> isOtherOnce.getAndSet(false) ? "other" : view.get(), request -> {
             visitors.incrementAndGet();
             return visitors::decrementAndGet;
@@ -155,19 +156,37 @@ class EventStreamTest {
 
     @Test
     void a_client_beyond_the_limit_gets_a_retry_instruction() throws IOException {
-        for (int i = 0; i < EventStream.MAX_CLIENTS; i++) {
+        for (int i = 0; i < MAX_STREAMS; i++) {
             connect();
         }
-        await().atMost(PATIENCE).until(() -> stream.clients() == EventStream.MAX_CLIENTS);
+        await().atMost(PATIENCE).until(() -> stream.clients() == MAX_STREAMS);
 
         BufferedReader refused = reader(connect());
 
         assertThat(refused.readLine()).startsWith("HTTP/1.1 200");
         assertThat(refused.lines().takeWhile(line -> !line.startsWith("retry: ")))
                 .anyMatch(line -> line.equalsIgnoreCase("content-type: text/event-stream"))
-                .anyMatch(line -> line.startsWith(": this node serves 64 clients"));
+                .anyMatch(line -> line.startsWith(": this node has reached its limit"));
         assertThat(refused.readLine()).isEmpty();
-        assertThat(stream.clients()).isEqualTo(EventStream.MAX_CLIENTS);
+        assertThat(stream.clients()).isEqualTo(MAX_STREAMS);
+    }
+
+    @Test
+    void a_client_whose_queue_overflows_gets_a_gap_and_then_the_newest_events() throws IOException {
+        BufferedReader reader = reader(connect());
+        assertThat(next(reader, "first")).isEqualTo("first");
+
+        String large = "x".repeat(100_000);
+        for (int i = 0; i < 200; i++) {
+            stream.publish("load", large);
+        }
+        stream.publish("load", "last");
+
+        assertThat(reader.lines()
+                        .takeWhile(line -> !line.equals("data: last"))
+                        .filter(line -> line.startsWith("event")))
+                .contains("event: gap");
+        assertThat(stream.dropped()).isPositive();
     }
 
     @Test

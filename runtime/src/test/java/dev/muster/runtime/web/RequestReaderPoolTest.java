@@ -96,25 +96,6 @@ class RequestReaderPoolTest {
     }
 
     @Test
-    void threads_that_wait_for_their_responses_leave_room_to_read_another_request() throws Exception {
-        for (int i = 0; i < RequestReaderPool.MAX_THREADS; i++) {
-            readers.execute(() -> {
-                readers.markRequestRead();
-                try {
-                    readers.awaitResponse(never);
-                } catch (InterruptedException closed) {
-                    Thread.currentThread().interrupt();
-                }
-            });
-        }
-
-        await().atMost(PATIENCE).until(() -> {
-            readers.execute(begun::incrementAndGet);
-            return begun.get() > 0;
-        });
-    }
-
-    @Test
     void a_request_times_out_after_ten_seconds_even_if_the_queue_is_empty() {
         readers.execute(this::readForever);
         await().atMost(PATIENCE).until(() -> begun.get() == 1);

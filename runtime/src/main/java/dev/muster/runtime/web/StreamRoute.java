@@ -1,0 +1,25 @@
+package dev.muster.runtime.web;
+
+import java.util.concurrent.Flow;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The part of a route that is specific to server-sent events.
+ *
+ * @param refusesWithRetry whether a client beyond the limit gets an empty stream, after which a browser reconnects,
+ *     instead of status 503
+ * @param cutOff counts the clients that were disconnected because they stopped reading
+ * @param blockingCallers limits the clients that each occupy a thread of another server in {@link Pages#serve}
+ */
+record StreamRoute(Source source, boolean refusesWithRetry, AtomicLong cutOff, Semaphore blockingCallers) {
+    StreamRoute(Source source, boolean refusesWithRetry, AtomicLong cutOff) {
+        this(source, refusesWithRetry, cutOff, new Semaphore(EventStream.MAX_CLIENTS));
+    }
+
+    /** Returns the events for one client. Both this method and the publisher may block. */
+    @FunctionalInterface
+    interface Source {
+        Flow.Publisher<ServerSentEvent> open(WebRequest request) throws Exception;
+    }
+}

@@ -1,0 +1,90 @@
+package dev.muster.runtime.web;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * The threads that open and write event streams.
+ *
+ * <p>An {@link Exchange} has only blocking writes. They return at once while the socket's buffer has room, so a few
+ * threads serve all clients. When tasks block, the pool adds threads until they return. It adds two for each, so that it
+ * catches up quickly if many clients stall together. The queue holds at most one task per client.
+ */
+final class StreamWriterPool implements Executor {
+    private static final int MIN_THREADS = 8;
+    private static final int MAX_THREADS = 1024;
+    private static final long BLOCKED_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(40);
+    private static final long CHECK_INTERVAL_MILLIS = 20;
+
+    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
+            MIN_THREADS,
+            MIN_THREADS,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Pages.daemonThreadFactory("muster-events"),
+            (task, closedPool) -> task.run()); // A client must still be able to release its resources.
+
+    private final Map<Thread, Long> startNanosByThread = new ConcurrentHashMap<>();
+    private final AtomicBoolean isCheckScheduled = new AtomicBoolean();
+    private final ScheduledExecutorService timer;
+
+    StreamWriterPool(ScheduledExecutorService timer) {
+        this.timer = timer;
+        threads.allowCoreThreadTimeOut(true);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        threads.execute(() -> {
+            startNanosByThread.put(Thread.currentThread(), System.nanoTime());
+            try {
+                task.run();
+            } finally {
+                startNanosByThread.remove(Thread.currentThread());
+            }
+        });
+        scheduleCheck();
+    }
+
+    private void scheduleCheck() {
+        if (isCheckScheduled.compareAndSet(false, true)) {
+            try {
+                Object unused = timer.schedule(this::resize, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (RejectedExecutionException closed) {
+                // The pool is closing too, so its size no longer matters.
+            }
+        }
+    }
+
+    private void resize() {
+        isCheckScheduled.set(false);
+        long nowNanos = System.nanoTime();
+        long blocked = startNanosByThread.values().stream()
+                .filter(startNanos -> nowNanos - startNanos > BLOCKED_AFTER_NANOS)
+                .count();
+        if (blocked > 0 || !threads.getQueue().isEmpty()) {
+            scheduleCheck();
+        }
+        int size = (int) Math.min(MAX_THREADS, MIN_THREADS + 2 * blocked);
+        if (size > threads.getMaximumPoolSize()) {
+            threads.setMaximumPoolSize(size);
+            threads.setCorePoolSize(size);
+        } else if (size < threads.getMaximumPoolSize()) {
+            threads.setCorePoolSize(size);
+            threads.setMaximumPoolSize(size);
+        }
+    }
+
+    /** Lets the queued tasks run, and then ends the threads. Later tasks run on the caller's thread. */
+    void close() {
+        threads.shutdown();
+    }
+}
