@@ -94,7 +94,7 @@ public final class NodeMetrics {
         addStoreFaults(StoreHealth.of(node.system()).faults());
         addReplicationMetrics(node.crdts().metrics());
         addSubscriptionMetrics(SubscriptionCounts.read(node.system()));
-        addEventStreamMetrics(node.pages().eventStreams());
+        addEventStreamMetrics(node.pages());
         MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
         SortedMap<String, Long> used = new TreeMap<>();
         used.put("heap", memory.getHeapMemoryUsage().getUsed());
@@ -312,19 +312,16 @@ public final class NodeMetrics {
                 counts.failedPolls());
     }
 
-    private void addEventStreamMetrics(List<EventStream> streams) {
-        add(
-                "muster_event_stream_clients",
-                "Clients connected to server-sent event streams.",
-                streams.stream().mapToInt(EventStream::clients).sum());
+    private void addEventStreamMetrics(NodePages pages) {
+        add("muster_event_stream_clients", "Clients connected to server-sent event streams.", pages.openStreamCount());
         add(
                 "muster_event_stream_dropped_total",
                 "Events dropped because a client was slow.",
-                streams.stream().mapToLong(EventStream::dropped).sum());
+                pages.eventStreams().stream().mapToLong(EventStream::dropped).sum());
         add(
                 "muster_event_stream_cut_off_total",
                 "Event stream clients disconnected because they stopped reading.",
-                streams.stream().mapToLong(EventStream::cutOff).sum());
+                pages.cutOffStreamCount());
     }
 
     private static double toSeconds(Duration duration) {
