@@ -115,7 +115,8 @@ public interface EntityRef<E extends Entity<E>> {
      * <p>The subscription fails with {@link RequestRejected} if the handler rejects the query, replies with null, defers
      * its reply, or would write, send or schedule anything; nothing is done in that case. It fails with
      * {@link EntityFailed} if the handler throws. Muster cannot see a handler change the entity's fields, so watch only
-     * requests that do not.
+     * requests that do not. Replies are compared with {@code equals}, and the passing of time alone does not cause a new
+     * one.
      *
      * @throws UnserializableMessage if the query cannot be encoded
      */

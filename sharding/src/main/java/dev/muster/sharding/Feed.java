@@ -8,7 +8,8 @@ import java.util.concurrent.Flow;
  *
  * <p>Items arrive in order and never twice. Wherever one may be missing, the subscriber gets an {@link Update.Gap}. A
  * subscription survives hand-offs, failovers and releases, and lasts until it is canceled or its node stops, which is
- * signaled as {@link NotOwner}.
+ * signaled as {@link NotOwner}. It fails with {@link UnserializableMessage} if it needs an event that this release
+ * cannot decode.
  *
  * <p>Subscribers are called on a thread pool of their own, one call at a time for each. A subscriber that is slow or
  * blocks delays only itself, and one that throws is canceled. Thread safe.

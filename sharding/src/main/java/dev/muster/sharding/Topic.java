@@ -25,10 +25,10 @@ public interface Topic<T> extends Feed<T> {
      * Publishes a message, at most once. Messages from one thread or entity keep their order. In a handler, the message
      * is sent after the handler's write has committed. Publishing never waits for subscribers.
      *
-     * @param message at most 1 MiB when encoded
+     * @param message at most 1 MiB when encoded, and within {@code muster.largest-message} like any request
      * @return a stage that completes when the topic has accepted the message. From then on, every subscriber gets either
      *     the message or a gap. It fails like {@link EntityRef#ask(Request)}
-     * @throws UnserializableMessage if the message cannot be encoded or is too large
+     * @throws UnserializableMessage if the message cannot be encoded or exceeds 1 MiB
      */
     CompletionStage<Void> publish(T message);
 }

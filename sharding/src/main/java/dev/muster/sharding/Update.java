@@ -45,7 +45,10 @@ public sealed interface Update<T> {
         OWNER_CHANGED,
         /** The subscriber fell further behind than the topic retains messages. */
         FELL_BEHIND,
-        /** A message has another type than the subscriber expects, or this release cannot decode it. */
+        /**
+         * A message has another type than the subscriber expects or this release cannot decode it, or the upcast of an
+         * event returned null.
+         */
         UNREADABLE,
         /** The events were deleted after a snapshot. */
         DELETED,

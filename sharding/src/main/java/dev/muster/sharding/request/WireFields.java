@@ -134,7 +134,6 @@ public final class WireFields {
         return new SettlementQueryKey(in.readFixed64(), in.readVarint());
     }
 
-    /** Reads a human-readable message. */
     public static void write(WatchKey key, FrameWriter out) {
         out.writeFixed64(key.feedId())
                 .writeFixed64(key.epoch())
@@ -146,6 +145,7 @@ public final class WireFields {
         return new WatchKey(in.readFixed64(), in.readFixed64(), in.readZigzag(), in.readVarintAtMost(1) == 1);
     }
 
+    /** Reads a human-readable message. */
     public static String readText(FrameReader in) {
         return in.readString(MAX_TEXT_BYTES);
     }

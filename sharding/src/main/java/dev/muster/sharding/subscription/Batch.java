@@ -25,20 +25,12 @@ record Batch<T>(
         @Nullable GapReason gap,
         List<Update<T>> updates,
         long bytes) {
-    /**
-     * Decodes a result.
-     *
-     * @param decoder returns null for an entry that subscribers should not see
-     */
     static <T> Batch<T> decode(
-            WatchKey poll, PollResult result, BiFunction<FeedPosition, EncodedValue, @Nullable Update<T>> decoder) {
+            WatchKey poll, PollResult result, BiFunction<FeedPosition, EncodedValue, Update<T>> decoder) {
         List<Update<T>> updates = new ArrayList<>(result.entries().size());
         long bytes = 0;
         for (PollResult.Entry entry : result.entries()) {
-            Update<T> update = decoder.apply(new FeedPosition(result.epoch(), entry.sequenceNr()), entry.value());
-            if (update != null) {
-                updates.add(update);
-            }
+            updates.add(decoder.apply(new FeedPosition(result.epoch(), entry.sequenceNr()), entry.value()));
             bytes += entry.value().cbor().size();
         }
         return new Batch<>(poll, result.epoch(), result.after(), result.upTo(), result.gap(), updates, bytes);

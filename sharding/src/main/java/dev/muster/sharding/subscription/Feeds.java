@@ -28,12 +28,14 @@ public final class Feeds {
     }
 
     /** Returns the events of an event-sourced entity, whose event type must be {@code V}. */
-    @SuppressWarnings({"unchecked", "ConstantValue"
-    }) // The protocol decodes only its own events; an upcast may drop one.
+    @SuppressWarnings("unchecked") // The protocol decodes only its own events.
     public static <V> Feed<V> events(PollTarget target) {
         return sequence(target, Subscriptions.Kind.EVENTS, Object.class, (position, stored) -> {
+            // An upcast may return null, which readers of the event log also see as a gap.
             V event = (V) target.protocol().decodeEvent(stored);
-            return event == null ? null : new Update.Item<>(position, event);
+            return event == null
+                    ? new Update.Gap<>(position, Update.GapReason.UNREADABLE)
+                    : new Update.Item<>(position, event);
         });
     }
 
@@ -41,15 +43,13 @@ public final class Feeds {
             PollTarget target,
             Subscriptions.Kind kind,
             Class<?> valueType,
-            BiFunction<FeedPosition, EncodedValue, @Nullable Update<T>> decoder) {
+            BiFunction<FeedPosition, EncodedValue, Update<T>> decoder) {
         return new Sequence<>(
                 target, new Subscriptions.Source(kind, target.entityName(), WatchKey.NO_QUERY, valueType), decoder);
     }
 
     private record Sequence<T>(
-            PollTarget target,
-            Subscriptions.Source source,
-            BiFunction<FeedPosition, EncodedValue, @Nullable Update<T>> decoder)
+            PollTarget target, Subscriptions.Source source, BiFunction<FeedPosition, EncodedValue, Update<T>> decoder)
             implements Feed<T> {
         @Override
         public void subscribe(Flow.Subscriber<? super Update<T>> subscriber) {

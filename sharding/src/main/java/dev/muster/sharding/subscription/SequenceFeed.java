@@ -25,7 +25,7 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
     private static final int MAX_RECENT_BATCHES = 256;
     private static final long MAX_RECENT_BYTES = 1 << 20;
 
-    private final BiFunction<FeedPosition, EncodedValue, @Nullable Update<T>> decoder;
+    private final BiFunction<FeedPosition, EncodedValue, Update<T>> decoder;
     private final Deque<Batch<T>> recent = new ArrayDeque<>();
     private final Set<FeedSubscription<Update<T>>> catchingUp = new LinkedHashSet<>();
     private long recentBytes;
@@ -36,9 +36,7 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
     private int readFailures;
 
     SequenceFeed(
-            PollTarget target,
-            Subscriptions.Source source,
-            BiFunction<FeedPosition, EncodedValue, @Nullable Update<T>> decoder) {
+            PollTarget target, Subscriptions.Source source, BiFunction<FeedPosition, EncodedValue, Update<T>> decoder) {
         super(target, source);
         this.decoder = decoder;
     }
@@ -59,7 +57,9 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
         Batch<T> batch = Batch.decode(poll, result, decoder);
         return () -> {
             boolean isMoved = batch.epoch() != epoch || batch.upTo() != position;
+            // The events of an erased entity must not be served from memory to subscribers that come later.
             if (batch.gap() == Update.GapReason.UNKNOWN_POSITION
+                    || batch.gap() == Update.GapReason.ERASED
                     || subscribers().stream().allMatch(subscription -> isAtFeed(subscription.cursor()))) {
                 recent.clear();
                 recentBytes = 0;

@@ -26,7 +26,7 @@ public record PollResult(
         long head,
         @Nullable GapReason gap,
         List<Entry> entries) {
-    /** A result ends with the entry that reaches one of these limits. */
+    /** A result stays within these limits, unless it has only one entry. */
     static final int MAX_ENTRIES = 1000;
 
     static final int MAX_BYTES = 128 << 10;

@@ -41,15 +41,16 @@ public final class ResultPage {
      * @return whether the page takes further entries
      */
     public boolean add(long sequenceNr, @Nullable EncodedValue value) {
+        int size = value == null ? 0 : value.name().length() + value.cbor().size();
         if (upTo == after) {
             after = sequenceNr - 1;
-        } else if (sequenceNr != upTo + 1 || isFull()) {
+        } else if (sequenceNr != upTo + 1 || isFull() || bytes + size > PollResult.MAX_BYTES) {
             return false;
         }
         upTo = sequenceNr;
         if (value != null) {
             entries.add(new PollResult.Entry(sequenceNr, value));
-            bytes += value.name().length() + value.cbor().size();
+            bytes += size;
         }
         return !isFull();
     }
