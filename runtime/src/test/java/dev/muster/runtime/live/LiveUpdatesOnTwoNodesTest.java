@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.runtime.Node;
 import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntityRef;
@@ -825,7 +826,7 @@ class LiveUpdatesOnTwoNodesTest {
         }
     }
 
-    private static <T> T crash() {
+    private static <R> Effect<R> crash() {
         throw new IllegalStateException("on purpose");
     }
 
