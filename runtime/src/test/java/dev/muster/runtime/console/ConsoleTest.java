@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.live.Recorder;
+import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.FeedPosition;
@@ -193,6 +194,19 @@ class ConsoleTest {
                 .contains("muster_subscribers{kind=\"watch\"} 0", "muster_subscription_sources{kind=\"watch\"} 0");
     }
 
+    @Test
+    void the_metrics_count_the_open_streams_of_watches_and_of_the_console() throws Exception {
+        URI root = start().webAddress();
+
+        try (Stream<String> watch = events(root.resolve("/door"), "");
+                Stream<String> console = events(root.resolve("/console/events"), "")) {
+            assertThat(watch.iterator().next()).endsWith("0");
+            assertThat(console.iterator().next()).contains("cluster");
+
+            assertThat(get(root.resolve("/metrics"), "").body().lines()).contains("muster_event_stream_clients 2");
+        }
+    }
+
     private static void knockInEachShard(Node node) {
         for (int door = 0; door < 10 * SHARDS; door++) {
             node.entity(Door.class, "door-" + door).await(new Door.Knock());
@@ -221,7 +235,12 @@ class ConsoleTest {
                 .topics()
                 .settings(Map.of("muster.web-token-file", data.resolve("token").toString()))
                 .entity(Door.class, Door::new, EntitySettings.defaults().withAskTimeout(PATIENCE))
-                .web(0)
+                .web(
+                        0,
+                        (self, routes) -> routes.events(
+                                "/door",
+                                request -> ServerSentEvents.of(
+                                        self.entity(Door.class, "front").watch(new Door.Knock()))))
                 .start();
         nodes.add(0, node);
         return node;
