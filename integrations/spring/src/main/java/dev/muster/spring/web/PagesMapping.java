@@ -76,7 +76,7 @@ final class PagesMapping implements HandlerMapping, Ordered {
         Optional<String> rejection = accessPolicy.findRejectionReason(
                 exchange.request().getLocalAddr(), exchange.header("Host").orElse(""));
         if (rejection.isEmpty()) {
-            node.pages().serve(exchange);
+            exchange.serve(node.pages());
             return;
         }
         WebResponse problem = WebResponse.problem(403, rejection.get());

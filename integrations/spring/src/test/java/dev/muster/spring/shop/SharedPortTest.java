@@ -14,6 +14,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.Tag;
@@ -72,6 +74,28 @@ class SharedPortTest {
                     shop,
                     () -> assertThat(status(drain.header("Authorization", "Bearer " + TOKEN)))
                             .isEqualTo(200));
+        }
+    }
+
+    @Test
+    void streams_hold_no_thread_of_the_container_and_end_when_their_clients_leave() throws IOException {
+        try (RunningShop shop =
+                RunningShop.start(data, "management.muster.pages.enabled=true", "server.tomcat.threads.max=10")) {
+            List<InputStream> streams = new ArrayList<>();
+            for (int i = 0; i < 80; i++) {
+                streams.add(CLIENT.sendAsync(
+                                shop.application("/muster/sales").build(), HttpResponse.BodyHandlers.ofInputStream())
+                        .join()
+                        .body());
+                assertThat(streams.get(i).readNBytes(15)).asString().isEqualTo("event: snapshot");
+            }
+            assertThat(send(shop.application("/metrics")).body()).contains("muster_event_stream_clients 80");
+
+            for (InputStream stream : streams) {
+                stream.close();
+            }
+
+            eventually(() -> send(shop.application("/metrics")).body().contains("muster_event_stream_clients 0"));
         }
     }
 
