@@ -15,14 +15,19 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Streams of real nodes. */
 @Tag("slow")
 class LiveStreamsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-    private static Node.Builder withTally() {
+    @TempDir
+    private Path data;
+
+    private Node.Builder withTally() {
         return Node.named("streams")
+                .data(data)
                 .entity(Tally.class, Tally::new)
                 .web(
                         0,
