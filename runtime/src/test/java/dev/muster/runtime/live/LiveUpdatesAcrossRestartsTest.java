@@ -73,8 +73,10 @@ class LiveUpdatesAcrossRestartsTest {
                 assertThat(followers)
                         .extracting(Recorder::valuesAndGaps)
                         .containsOnly(List.of(new Tally.Reached(1), new Tally.Reached(2)));
+                // A topic has two gaps if it was first rebalanced to the second node.
                 assertThat(subscribers)
-                        .extracting(Recorder::valuesAndGaps)
+                        .map(subscriber ->
+                                subscriber.valuesAndGaps().stream().distinct().toList())
                         .containsOnly(List.of(7L), List.of(GapReason.OWNER_CHANGED, 7L));
                 assertThat(leaving).allMatch(watcher -> watcher.failure instanceof NotOwner);
                 assertThat(Subscriptions.of(second.system()).feeds()).isEmpty();
