@@ -42,6 +42,8 @@ import org.springframework.core.env.Environment;
  * <p>With {@code muster.store=postgresql}, the node starts after the application's database migrations. Unless it has a
  * URL of its own, it opens its connections with the application's JDBC connection details.
  *
+ * <p>{@code spring.muster.topics.enabled=true} enables {@linkplain Node#topic topics}.
+ *
  * <p>{@link Entities} and the replicated data services {@link Counters}, {@link BoundedCounters}, {@link Sets},
  * {@link Registers}, {@link Flags} and {@link Maps} are available for injection, also into entities.
  */
@@ -53,6 +55,8 @@ public final class MusterAutoConfiguration {
      */
     private static final Map<String, String> WITHOUT_SHUTDOWN_HOOKS =
             Map.of("pekko.jvm-shutdown-hooks", "off", "pekko.coordinated-shutdown.run-by-jvm-shutdown-hook", "off");
+
+    private static final String TOPICS_ENABLED = "spring.muster.topics.enabled";
 
     MusterAutoConfiguration() {}
 
@@ -105,6 +109,9 @@ public final class MusterAutoConfiguration {
         Node.Builder node = Node.named(environment.getProperty("spring.application.name", ""))
                 .settings(WITHOUT_SHUTDOWN_HOOKS)
                 .settings(NodeProperties.of(environment));
+        if (environment.getProperty(TOPICS_ENABLED, Boolean.class, false)) {
+            node.topics();
+        }
         new EntityBeans(beanFactory).registerWith(node, customizers);
         customizers.forEach(customizer -> customizer.customize(node));
         return node;

@@ -39,6 +39,33 @@ final class CompletionMetadata {
             "description",
             "Whether Muster failures that the application does not handle become RFC 9457 problem responses.");
 
+    private static final Map<String, Object> TOPICS_PROPERTY = Map.of(
+            "name",
+            "spring.muster.topics.enabled",
+            "type",
+            PropertyType.BOOLEAN_FLAG.javaType(),
+            "defaultValue",
+            false,
+            "description",
+            "Whether the node hosts topics and can use them.");
+    private static final Map<String, Object> KEEP_ALIVE_PROPERTY = Map.of(
+            "name",
+            "spring.muster.sse.keep-alive",
+            "type",
+            PropertyType.DURATION.javaType(),
+            "defaultValue",
+            "15s",
+            "description",
+            "The time between keep-alive comments in a stream of server-sent events.");
+    private static final Map<String, Object> STALL_TIMEOUT_PROPERTY = Map.of(
+            "name",
+            "spring.muster.sse.stall-timeout",
+            "type",
+            PropertyType.DURATION.javaType(),
+            "defaultValue",
+            "2m",
+            "description",
+            "How long a client may accept no data before its stream of server-sent events is ended.");
     private static final Map<String, List<String>> VALUE_HINTS = new TreeMap<>(Map.of(
             "muster.profile", List.of("local", "lan"),
             "muster.store", List.of("sqlite", "postgresql", "cassandra"),
@@ -49,7 +76,12 @@ final class CompletionMetadata {
     /** Writes the metadata to the file named by the first argument. */
     public static void main(String[] arguments) throws IOException {
         Config defaults = ReferenceDefaults.load();
-        List<Map<String, Object>> properties = new ArrayList<>(List.of(PAGES_PROPERTY, PROBLEM_DETAILS_PROPERTY));
+        List<Map<String, Object>> properties = new ArrayList<>(List.of(
+                PAGES_PROPERTY,
+                PROBLEM_DETAILS_PROPERTY,
+                TOPICS_PROPERTY,
+                KEEP_ALIVE_PROPERTY,
+                STALL_TIMEOUT_PROPERTY));
         ReferenceDefaults.settingsUnder("muster", defaults)
                 .forEach((key, value) -> properties.add(Map.of(
                         "name", key,

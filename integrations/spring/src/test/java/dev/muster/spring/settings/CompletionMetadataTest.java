@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,12 @@ import org.springframework.util.unit.DataSize;
 
 /** Reads the generated configuration metadata as an IDE does. */
 class CompletionMetadataTest {
+    private static final Set<String> STARTER_KEYS = Set.of(
+            "management.muster.pages.enabled",
+            "spring.muster.problem-details.enabled",
+            "spring.muster.topics.enabled",
+            "spring.muster.sse.keep-alive",
+            "spring.muster.sse.stall-timeout");
     private static final Config REFERENCE = ConfigFactory.parseResources("reference.conf")
             .resolve(ConfigResolveOptions.noSystem().setAllowUnresolved(true))
             .withOnlyPath("muster");
@@ -38,9 +45,7 @@ class CompletionMetadataTest {
 
     @Test
     void lists_the_keys_of_the_reference_files_and_of_the_starter() {
-        assertThat(properties.keySet().stream()
-                        .filter(key -> !key.equals("management.muster.pages.enabled")
-                                && !key.equals("spring.muster.problem-details.enabled")))
+        assertThat(properties.keySet().stream().filter(key -> !STARTER_KEYS.contains(key)))
                 .containsExactlyInAnyOrderElementsOf(
                         REFERENCE.entrySet().stream().map(Map.Entry::getKey).collect(Collectors.toSet()))
                 .contains(

@@ -25,7 +25,12 @@ import org.springframework.test.context.bean.override.mockito.MockitoBean;
 
 @MusterTest
 @TestPropertySource(
-        properties = {"muster.initial-nodes=3", "muster.data=target/not-for-tests", "muster.store=postgresql"})
+        properties = {
+            "muster.initial-nodes=3",
+            "muster.data=target/not-for-tests",
+            "muster.store=postgresql",
+            "spring.muster.topics.enabled=true"
+        })
 class SliceTest {
     @MockitoBean
     private Prices prices;
@@ -69,6 +74,11 @@ class SliceTest {
 
         await().atMost(Duration.ofMinutes(2)).until(() -> sales.carts.contains("di"));
         assertThat(node.locks().tryAcquire("stocktaking")).isPresent();
+    }
+
+    @Test
+    void a_property_enables_topics() {
+        assertThat(node.topic("news", String.class).publish("open")).succeedsWithin(Duration.ofMinutes(2));
     }
 
     @Test

@@ -1,0 +1,120 @@
+package dev.muster.spring.sse;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.muster.runtime.web.ServerSentEvent;
+import dev.muster.runtime.web.ServerSentEvents;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Flow;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.springframework.core.ResolvableType;
+import org.springframework.http.MediaType;
+import org.springframework.http.ReactiveHttpOutputMessage;
+import org.springframework.http.codec.HttpMessageWriter;
+import org.springframework.http.codec.ServerCodecConfigurer;
+import org.springframework.http.server.reactive.ServerHttpRequest;
+import org.springframework.http.server.reactive.ServerHttpResponse;
+import org.springframework.web.reactive.config.WebFluxConfigurer;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.FluxSink;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+
+/**
+ * Writes {@link ServerSentEvents} for WebFlux. As a message writer, it also serves those inside a {@code Mono}, a
+ * {@code ResponseEntity} or a {@code ServerResponse}.
+ */
+final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentEvents>, WebFluxConfigurer {
+    private final ClientStreams streams;
+
+    ReactiveEventsWriter(ClientStreams streams) {
+        this.streams = streams;
+    }
+
+    @Override
+    public void configureHttpMessageCodecs(ServerCodecConfigurer codecs) {
+        codecs.customCodecs().register(this);
+    }
+
+    @Override
+    public List<MediaType> getWritableMediaTypes() {
+        return List.of(MediaType.TEXT_EVENT_STREAM);
+    }
+
+    /** Accepts every media type, because the JSON encoder would otherwise serialize the object itself. */
+    @Override
+    public boolean canWrite(ResolvableType type, @Nullable MediaType mediaType) {
+        return ServerSentEvents.class.isAssignableFrom(type.toClass());
+    }
+
+    @Override
+    public Mono<Void> write(
+            Publisher<? extends ServerSentEvents> body,
+            ResolvableType type,
+            @Nullable MediaType mediaType,
+            ReactiveHttpOutputMessage message,
+            Map<String, Object> hints) {
+        return Mono.from(body).flatMap(source -> write(source.open(null), message));
+    }
+
+    @Override
+    public Mono<Void> write(
+            Publisher<? extends ServerSentEvents> body,
+            ResolvableType actualType,
+            ResolvableType type,
+            @Nullable MediaType mediaType,
+            ServerHttpRequest request,
+            ServerHttpResponse response,
+            Map<String, Object> hints) {
+        String lastEventId = request.getHeaders().getFirst(ClientStreams.LAST_EVENT_ID);
+        return Mono.from(body).flatMap(source -> write(source.open(lastEventId), response));
+    }
+
+    private Mono<Void> write(Flow.Publisher<ServerSentEvent> events, ReactiveHttpOutputMessage response) {
+        ClientStreams.HEADERS.forEach(response.getHeaders()::set);
+        response.getHeaders().setContentType(new MediaType(MediaType.TEXT_EVENT_STREAM, UTF_8));
+        Sinks.Empty<Void> aborted = Sinks.empty();
+        Flux<byte[]> chunks = Flux.create(sink -> {
+            ClientStream stream = streams.create(new ReactiveConnection(sink, aborted));
+            sink.onDispose(stream::onDisconnected);
+            sink.onRequest(count -> stream.drain());
+            streams.register(stream);
+            events.subscribe(stream);
+        });
+        return response.writeAndFlushWith(
+                        chunks.map(bytes -> Mono.just(response.bufferFactory().wrap(bytes))))
+                // A client that leaves is the normal end of a stream, so the application's error handlers do not see
+                // it.
+                .onErrorComplete(failure -> response.isCommitted())
+                // Completing the chunks would wait for a write that is in progress, so an abort cancels the write.
+                .or(aborted.asMono());
+    }
+
+    private record ReactiveConnection(FluxSink<byte[]> sink, Sinks.Empty<Void> aborted) implements Connection {
+        @Override
+        public boolean isReady() {
+            return sink.requestedFromDownstream() > 0;
+        }
+
+        @Override
+        public void write(byte[] bytes) {
+            sink.next(bytes);
+        }
+
+        @Override
+        public void end(Ending ending) {
+            switch (ending) {
+                case COMPLETED -> sink.complete();
+                case ABORTED -> aborted.emitEmpty(Sinks.EmitFailureHandler.FAIL_FAST);
+                // Only a failure makes the web server close the connection.
+                case STALLED ->
+                    aborted.emitError(
+                            new IOException("the client has stopped reading its event stream, and is disconnected"),
+                            Sinks.EmitFailureHandler.FAIL_FAST);
+            }
+        }
+    }
+}
