@@ -7,7 +7,7 @@ const element = (id) => document.getElementById(id);
 const currentGuest = loadOrCreateGuest();
 const tab = [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 const node = { name: "", origin: location.origin };
-let origins = [location.origin]; // The origins that serve this page, according to the last snapshot.
+let origins = [location.origin]; // The page's own origin, which may be a proxy, and the nodes of the last snapshot.
 let consoleOrigin = location.origin;
 let stream = null;
 let announced = "";
@@ -102,10 +102,10 @@ function failOver() {
     showConnection("connecting", "Paused while hidden");
     return;
   }
+  const wasLive = element("served").dataset.state === "live";
   showConnection("lost", `${node.name || "The node"} is unavailable, trying another node…`);
   announce(`${node.name || "The node"} is unavailable. Trying another node.`);
-  const next = (origins.indexOf(node.origin) + 1) % origins.length;
-  node.origin = origins[next] ?? location.origin;
+  node.origin = origins[wasLive ? 0 : (origins.indexOf(node.origin) + 1) % origins.length];
   setTimeout(listen, RETRY_MILLIS);
 }
 
@@ -159,7 +159,7 @@ function showState(state) {
   const isNew = node.name !== state.node;
   node.name = state.node;
   const pages = state.members.filter((member) => member.web && member.reachable).map((member) => member.web);
-  origins = pages.length ? pages : origins;
+  origins = pages.length ? [...new Set([location.origin, ...pages])] : origins;
   showConnection("live", `Served by ${state.node}`);
   if (isNew) {
     announce(`Connected. This page is served by ${state.node}.`);

@@ -30,6 +30,7 @@ final class DemoPages implements AutoCloseable {
     static final String NODES = "nodes";
 
     static final String ROOM = "room";
+    static final String VISITS = "visits";
     static final String CLICKS = "clicks";
 
     /**
@@ -45,7 +46,8 @@ final class DemoPages implements AutoCloseable {
     private final CounterHandle clicks;
     private final Presence room;
     private final Presence nodes;
-    private final VisitsPoller visitsPoller;
+    private final VisitsWatcher visits;
+    private final VisitsOwner visitsOwner;
 
     DemoPages(Node node, String name) {
         this.node = node;
@@ -53,7 +55,9 @@ final class DemoPages implements AutoCloseable {
         this.clicks = node.counters().get(CLICKS);
         this.room = node.presence(ROOM);
         this.nodes = node.presence(NODES);
-        this.visitsPoller = VisitsPoller.start(node, this::nameOf);
+        this.visits = new VisitsWatcher(node.timeline());
+        this.visitsOwner = VisitsOwner.track(node, this::nameOf);
+        node.entity(Counter.class, VISITS).watch(new Counter.Get()).subscribe(visits);
     }
 
     void registerRoutes(Routes routes) {
@@ -79,16 +83,16 @@ final class DemoPages implements AutoCloseable {
 
     @Override
     public void close() {
-        visitsPoller.close();
+        visitsOwner.close();
     }
 
     private WebResponse askVisitsCounter(Counter.Command<Long> command) {
         try {
-            long total = node.entity(Counter.class, VisitsPoller.ENTITY_ID)
+            long total = node.entity(Counter.class, VISITS)
                     .ask(command, ASK_TIMEOUT)
                     .toCompletableFuture()
                     .join();
-            visitsPoller.recordTotal(total);
+            visits.recordTotal(total);
             return WebResponse.json(DemoState.toJson(new DemoState.Total(total)));
         } catch (CompletionException e) {
             if (e.getCause() instanceof EntityException) {
@@ -118,7 +122,7 @@ final class DemoPages implements AutoCloseable {
         List<Presence.Entry> directory = nodes.list();
         return new DemoState(
                 name,
-                visitsPoller.snapshot(),
+                new DemoState.Visits(visits.total(), visitsOwner.name(), visits.isLive() && visitsOwner.isAvailable()),
                 clicks.value(),
                 node.membership().members().stream()
                         .map(member -> toMemberView(member, directory))

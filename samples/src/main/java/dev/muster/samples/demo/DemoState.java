@@ -34,7 +34,7 @@ record DemoState(
      *
      * @param total the most recent total that this node has received
      * @param owner the name of the node that owns the counter, or empty while it is moving
-     * @param answering whether the counter has replied recently
+     * @param answering whether the total is being watched and this node can reach the owner
      */
     record Visits(long total, String owner, boolean answering) {}
 
