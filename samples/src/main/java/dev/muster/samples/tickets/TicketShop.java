@@ -2,6 +2,7 @@ package dev.muster.samples.tickets;
 
 import dev.muster.runtime.Node;
 import dev.muster.runtime.web.Routes;
+import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.runtime.web.WebResponse;
 import dev.muster.sharding.Entity;
@@ -12,7 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeSet;
 
-/** Runs the ticket shop on one node with a small HTTP API. Start it with {@code ./muster tickets}. */
+/** Runs the ticket shop on one node with a seat map and a small HTTP API. Start it with {@code ./muster tickets}. */
 public final class TicketShop {
     private static final long PRICE_CENTS = 2500;
 
@@ -46,7 +47,8 @@ public final class TicketShop {
                 nodeBuilder().data(data).web(port, TicketShop::registerRoutes).startOrExit();
         Runtime.getRuntime().addShutdownHook(new Thread(node::close));
         String baseUrl = node.webAddress().toString();
-        System.out.println("The shop is open. For example:");
+        System.out.println("The shop is open at " + baseUrl);
+        System.out.println("It also has an HTTP API. For example:");
         List.of(
                         "customers/ann/deposit?cents=10000",
                         "orders/1?customer=ann&concert=jazz&seats=A1,A2",
@@ -54,9 +56,19 @@ public final class TicketShop {
                 .forEach(path -> System.out.println("  curl -X POST '" + baseUrl + "/" + path + "'"));
         System.out.println("  curl " + baseUrl + "/orders/1");
         System.out.println("  curl " + baseUrl + "/customers/ann");
+        System.out.println("  curl -N " + baseUrl + "/concerts/jazz/seats");
     }
 
     static void registerRoutes(Node node, Routes routes) {
+        routes.resource("/", "tickets/index.html");
+        routes.resource("/favicon.svg", "demo/favicon.svg");
+        List.of("shop.css", "shop.js", "watch.js").forEach(file -> routes.resource("/" + file, "tickets/" + file));
+        routes.events(
+                "/concerts/{id}/seats",
+                request -> ServerSentEvents.of(concert(node, request).watch(new Concert.Taken())));
+        routes.events(
+                "/orders/{id}/status",
+                request -> ServerSentEvents.of(order(node, request).watch(Order.status())));
         routes.post(
                 "/customers/{id}/deposit",
                 request -> askAndRespond(
@@ -93,6 +105,10 @@ public final class TicketShop {
         } catch (RequestRejected rejected) {
             return WebResponse.problem(409, String.valueOf(rejected.getMessage()));
         }
+    }
+
+    private static EntityRef<Concert> concert(Node node, WebRequest request) {
+        return node.entity(Concert.class, request.parameter("id"));
     }
 
     private static EntityRef<Customer> customer(Node node, WebRequest request) {
