@@ -3,7 +3,6 @@ package dev.muster.sharding;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Flow;
 
 /**
  * A reference to one entity, through which you send it requests. It works wherever in the cluster the entity runs, and
@@ -120,7 +119,7 @@ public interface EntityRef<E extends Entity<E>> {
      *
      * @throws UnserializableMessage if the query cannot be encoded
      */
-    default <R> Flow.Publisher<R> watch(Request<E, R> query) {
+    default <R> LivePublisher<R> watch(Request<E, R> query) {
         throw new UnsupportedOperationException("this EntityRef does not support watch(...)");
     }
 

@@ -1,7 +1,5 @@
 package dev.muster.sharding;
 
-import java.util.concurrent.Flow;
-
 /**
  * The live events of one entity, or the messages of a {@link Topic}. Subscribing to the feed itself starts from now, with
  * an {@link Update.Started}; {@link #after} resumes from a position.
@@ -16,9 +14,9 @@ import java.util.concurrent.Flow;
  *
  * @param <T> the type of the events or messages
  */
-public interface Feed<T> extends Flow.Publisher<Update<T>> {
+public interface Feed<T> extends LivePublisher<Update<T>> {
     /** Returns a publisher of everything after a position, which an {@link Update} on any node has reported. */
-    Flow.Publisher<Update<T>> after(FeedPosition position);
+    LivePublisher<Update<T>> after(FeedPosition position);
 
     /**
      * Returns a publisher of the events of an entity after a sequence number; 0 means all of them. For a topic, use
@@ -26,7 +24,7 @@ public interface Feed<T> extends Flow.Publisher<Update<T>> {
      *
      * @throws IllegalArgumentException if the number is negative
      */
-    default Flow.Publisher<Update<T>> after(long sequenceNr) {
+    default LivePublisher<Update<T>> after(long sequenceNr) {
         return after(new FeedPosition(0, sequenceNr));
     }
 }

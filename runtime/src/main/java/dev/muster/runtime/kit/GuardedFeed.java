@@ -2,6 +2,7 @@ package dev.muster.runtime.kit;
 
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
+import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.Update;
 import java.util.concurrent.Flow;
 
@@ -24,7 +25,7 @@ public class GuardedFeed<T> implements Feed<T> {
     }
 
     @Override
-    public Flow.Publisher<Update<T>> after(FeedPosition position) {
+    public LivePublisher<Update<T>> after(FeedPosition position) {
         return new GuardedPublisher<>(run, source, "the feed after " + position, target.after(position));
     }
 }

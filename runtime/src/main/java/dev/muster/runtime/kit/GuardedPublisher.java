@@ -1,5 +1,6 @@
 package dev.muster.runtime.kit;
 
+import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.simulation.Trace;
 import java.util.Objects;
 import java.util.concurrent.Flow;
@@ -8,7 +9,7 @@ import java.util.concurrent.Flow;
  * A publisher that a test gets from the kit. It has the checks of a {@link GuardedRef}, adds each element to the trace, and
  * fails the run if a subscriber throws, which a node would only log.
  */
-final class GuardedPublisher<T> implements Flow.Publisher<T> {
+final class GuardedPublisher<T> implements LivePublisher<T> {
     private final SeedRun run;
     private final String source;
     private final String subject;

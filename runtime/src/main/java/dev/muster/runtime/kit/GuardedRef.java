@@ -2,6 +2,7 @@ package dev.muster.runtime.kit;
 
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
 import java.time.Duration;
@@ -58,7 +59,7 @@ public final class GuardedRef<E extends Entity<E>> implements EntityRef<E> {
     }
 
     @Override
-    public <R> Flow.Publisher<R> watch(Request<E, R> query) {
+    public <R> LivePublisher<R> watch(Request<E, R> query) {
         Flow.Publisher<R> replies = target.watch(query);
         return new GuardedPublisher<>(run, label, "the watch of " + query, replies);
     }

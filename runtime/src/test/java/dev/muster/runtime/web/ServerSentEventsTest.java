@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
+import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.Wire;
@@ -106,8 +107,8 @@ class ServerSentEventsTest {
         SubmissionPublisher<Update<String>> fromNow = new SubmissionPublisher<>(Runnable::run, 16);
         Feed<String> feed = new Feed<>() {
             @Override
-            public Flow.Publisher<Update<String>> after(FeedPosition position) {
-                return new SubmissionPublisher<>();
+            public LivePublisher<Update<String>> after(FeedPosition position) {
+                return new SubmissionPublisher<Update<String>>()::subscribe;
             }
 
             @Override

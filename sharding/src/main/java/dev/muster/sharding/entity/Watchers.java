@@ -45,7 +45,7 @@ final class Watchers {
     private static final int MAX_QUERIES = 1000;
     private static final int MAX_PARKED_POLLS = 10_000;
 
-    /** After a refresh that took longer than this, the next one waits, so that queries get a tenth of the entity's time. */
+    /** While refreshes take longer than this, they are spaced out, so that queries get a tenth of the entity's time. */
     private static final long SLOW_REFRESH_NANOS = Duration.ofMillis(1).toNanos();
 
     private static final int REST_FACTOR = 9;
@@ -68,6 +68,7 @@ final class Watchers {
     private long changeCount;
     private boolean isRefreshPending;
     private long restUntilNanos;
+    private long lastRefreshNanos;
 
     /** A message from the watchers to themselves, through the entity's mailbox. */
     sealed interface Command {
@@ -265,7 +266,9 @@ final class Watchers {
             }
         }
         long endNanos = activation.platform().nanoTime();
-        long elapsedNanos = endNanos - startNanos;
+        // One slow refresh may have been a pause of the JVM, which a rest would multiply.
+        long elapsedNanos = Math.min(lastRefreshNanos, endNanos - startNanos);
+        lastRefreshNanos = endNanos - startNanos;
         restUntilNanos = endNanos
                 + (elapsedNanos > SLOW_REFRESH_NANOS
                         ? Math.min(REST_FACTOR * elapsedNanos, TICK_INTERVAL.toNanos())

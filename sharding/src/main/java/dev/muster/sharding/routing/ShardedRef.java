@@ -4,6 +4,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Feed;
+import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Overloaded;
@@ -29,7 +30,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
 /** An {@link EntityRef} that sends requests through the {@link ShardRouter} of the entity's shard. Thread safe. */
@@ -108,7 +108,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     }
 
     @Override
-    public <R> Flow.Publisher<R> watch(Request<E, R> query) {
+    public <R> LivePublisher<R> watch(Request<E, R> query) {
         return Feeds.watch(this, gateway.typeContext().encodeRequest(query), query.getClass());
     }
 

@@ -3,6 +3,7 @@ package dev.muster.sharding.subscription;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
+import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.Topic;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Update;
@@ -89,7 +90,7 @@ public final class EntityTopic<T> implements Topic<T> {
     }
 
     @Override
-    public Flow.Publisher<Update<T>> after(FeedPosition position) {
+    public LivePublisher<Update<T>> after(FeedPosition position) {
         return feed().after(position);
     }
 

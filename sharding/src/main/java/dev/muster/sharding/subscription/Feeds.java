@@ -2,6 +2,7 @@ package dev.muster.sharding.subscription;
 
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
+import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.EncodedValue;
@@ -18,7 +19,7 @@ public final class Feeds {
 
     /** Returns the publisher of the replies to an encoded query, whose reply type must be {@code R}. */
     @SuppressWarnings("unchecked") // The protocol decodes a reply as the type that its request declares.
-    public static <R> Flow.Publisher<R> watch(PollTarget target, EncodedValue query, Class<?> queryClass) {
+    public static <R> LivePublisher<R> watch(PollTarget target, EncodedValue query, Class<?> queryClass) {
         Subscriptions.Source source =
                 new Subscriptions.Source(Subscriptions.Kind.WATCH, target.entityName(), query, queryClass);
         Function<Cbor, R> decoder =
@@ -57,7 +58,7 @@ public final class Feeds {
         }
 
         @Override
-        public Flow.Publisher<Update<T>> after(FeedPosition position) {
+        public LivePublisher<Update<T>> after(FeedPosition position) {
             Objects.requireNonNull(position, "the position must not be null");
             return subscriber -> subscribeFrom(position, subscriber);
         }

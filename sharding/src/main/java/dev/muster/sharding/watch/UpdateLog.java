@@ -91,9 +91,11 @@ public final class UpdateLog {
         if (position == WatchKey.NO_POSITION) {
             return readAfter(head, null);
         }
-        if (isTopic && poll.epoch() != epoch) {
-            boolean isFromStart = poll.epoch() == 0 && position == 0;
-            return readAfter(floor, isFromStart ? null : GapReason.OWNER_CHANGED);
+        if (isTopic && poll.epoch() == 0 && position == 0) {
+            return readAfter(floor, null);
+        }
+        if (isTopic && poll.epoch() != 0 && poll.epoch() != epoch) {
+            return readAfter(floor, GapReason.OWNER_CHANGED);
         }
         if (poll.epoch() != epoch || position > head || position < 0) {
             return readAfter(head, GapReason.UNKNOWN_POSITION);
