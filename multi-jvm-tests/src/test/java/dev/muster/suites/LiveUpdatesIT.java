@@ -48,6 +48,15 @@ class LiveUpdatesIT {
     @Test
     @ClusterTest(
             setup = Setup.class,
+            faults = FaultKind.PARTITION,
+            jvmFlags = {STABLE_AFTER, GIVE_UP_AFTER})
+    void subscriptions_survive_a_partition_that_isolates_the_owner(Cluster cluster) {
+        isolate(cluster, cluster.node("n3"));
+    }
+
+    @Test
+    @ClusterTest(
+            setup = Setup.class,
             jvmFlags = {STABLE_AFTER, GIVE_UP_AFTER})
     void subscriptions_survive_a_pause_and_a_hand_off_of_the_owner(Cluster cluster) {
         pause(cluster, cluster.node("n2"));
@@ -86,6 +95,18 @@ class LiveUpdatesIT {
         owner.kill();
         awaitFailover(cluster, load, owner);
         owner.restart();
+        load.reattach(owner);
+
+        finishAfterOwnerChange(cluster, load);
+    }
+
+    private static void isolate(Cluster cluster, ClusterNode owner) {
+        LiveLoad load = LiveLoad.begin(cluster, "partition", owner);
+
+        cluster.network().isolate(owner);
+        awaitFailover(cluster, load, owner);
+        load.detachRemoved(owner);
+        cluster.recover();
         load.reattach(owner);
 
         finishAfterOwnerChange(cluster, load);
