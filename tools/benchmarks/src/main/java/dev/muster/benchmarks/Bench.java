@@ -30,6 +30,7 @@ import dev.muster.benchmarks.report.ReportWriter;
 import dev.muster.benchmarks.restart.RestartBenchmark;
 import dev.muster.benchmarks.startup.StartupBenchmark;
 import dev.muster.benchmarks.store.SqliteStoreBenchmark;
+import dev.muster.benchmarks.watch.WatchBenchmark;
 import dev.muster.benchmarks.workflows.WorkflowBenchmark;
 import dev.muster.postgresql.PostgresqlServer;
 import java.io.IOException;
@@ -87,6 +88,7 @@ public final class Bench {
             WORKFLOWS,
             new Case("delivery", "cost of exactly-once transfers between entities", DeliveryBenchmark::run),
             new Case("reminders", "cost of many pending reminders, and of a restart with them", ReminderBenchmark::run),
+            new Case("watch", "latency and fan-out of watches, event feeds and topics", WatchBenchmark::run),
             new Case("kit", "seeds that ApplicationKit explores per second", KitBenchmark::run),
             new Case("observation", "overhead of metrics and tracing per ask", ObservationBenchmark::run),
             new Case(

@@ -69,8 +69,9 @@ public final class FixedRateLoad {
                         TargetEntity.DIRECT_EXECUTOR);
     }
 
+    /** Returns as soon as possible after {@code System.nanoTime()} has reached the given value. */
     @SuppressWarnings("ThreadPriorityCheck") // yields the processor to the threads that produce the replies
-    private static void waitUntil(long dueNanos) {
+    public static void waitUntil(long dueNanos) {
         for (long remainingNanos = dueNanos - System.nanoTime();
                 remainingNanos > 0;
                 remainingNanos = dueNanos - System.nanoTime()) {

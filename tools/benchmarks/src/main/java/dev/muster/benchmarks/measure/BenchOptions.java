@@ -27,6 +27,8 @@ public final class BenchOptions {
             "case",
             "elements",
             "sessions",
+            "subscribers",
+            "streams",
             "entities",
             "events",
             "senders",

@@ -1,29 +1,17 @@
 package dev.muster.benchmarks.restart;
 
-import com.hazelcast.config.Config;
-import com.hazelcast.config.JoinConfig;
-import com.hazelcast.config.NetworkConfig;
-import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.map.EntryProcessor;
 import com.hazelcast.map.IMap;
 import dev.muster.benchmarks.load.NodeEndpoint;
+import dev.muster.benchmarks.load.StockHazelcastMember;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** A Hazelcast member with default settings that discovers the other members from a list of addresses. */
+/** A Hazelcast member that keeps its counts in a distributed map. */
 final class HazelcastMember implements RestartSubject.RunningNode {
-    /** The JVM flags that Hazelcast's manual recommends for modular Java. */
-    static final List<String> JVM_FLAGS = List.of(
-            "--add-modules=java.se",
-            "--add-exports=java.base/jdk.internal.ref=ALL-UNNAMED",
-            "--add-opens=java.base/java.lang=ALL-UNNAMED",
-            "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
-            "--add-opens=java.management/sun.management=ALL-UNNAMED",
-            "--add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED");
-
     private final HazelcastInstance instance;
     private final IMap<String, Long> counts;
 
@@ -33,18 +21,7 @@ final class HazelcastMember implements RestartSubject.RunningNode {
     }
 
     static HazelcastMember start(NodeEndpoint endpoint, List<String> addresses) {
-        Config config = new Config("bench")
-                .setProperty("hazelcast.logging.type", "none")
-                .setProperty("hazelcast.socket.bind.any", "false")
-                .setProperty("hazelcast.phone.home.enabled", "false");
-        NetworkConfig network =
-                config.getNetworkConfig().setPort(endpoint.port()).setPortAutoIncrement(false);
-        network.getInterfaces().setEnabled(true).addInterface(endpoint.host());
-        JoinConfig join = network.getJoin();
-        join.getAutoDetectionConfig().setEnabled(false);
-        join.getMulticastConfig().setEnabled(false);
-        join.getTcpIpConfig().setEnabled(true).setMembers(addresses);
-        return new HazelcastMember(Hazelcast.newHazelcastInstance(config));
+        return new HazelcastMember(StockHazelcastMember.start(endpoint, addresses));
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.muster.benchmarks.load.ArrivalCounters;
 import dev.muster.benchmarks.load.BenchNodeConfig;
 import dev.muster.benchmarks.load.MessageSink;
 import dev.muster.benchmarks.load.NodeEndpoint;
+import dev.muster.benchmarks.load.StockHazelcastMember;
 import dev.muster.benchmarks.load.SubjectKind;
 import dev.muster.benchmarks.load.SubjectNode;
 import dev.muster.benchmarks.process.NamedValues;
@@ -53,7 +54,7 @@ enum RestartSubject {
         return switch (this) {
             case MUSTER, STORED -> List.of();
             case PEKKO -> List.of("-Dpekko.cluster.sharding.rebalance-interval=2s");
-            case HAZELCAST -> HazelcastMember.JVM_FLAGS;
+            case HAZELCAST -> StockHazelcastMember.JVM_FLAGS;
         };
     }
 
