@@ -52,14 +52,13 @@ public final class WatchBenchmark implements AutoCloseable {
 
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         List<String> modes = options.choices("modes", Defaults.always(String.join(",", MODES)), MODES);
-        int rate = options.intValue("rate", new Defaults("1000", "100"), 100_000);
+        int rate = options.intValue("rate", new Defaults("500", "100"), 100_000);
         List<Integer> audiences = options.intValues("subscribers", new Defaults("10000,100000", "100"), 1_000_000);
         int streams = options.intValue("streams", new Defaults("10000", "100"), MusterChannels.MAX_STREAMS);
         try (WatchBenchmark benchmark = new WatchBenchmark(options, sheet)) {
             BenchCluster.describeMachine(sheet);
             sheet.addNote("topic, pekko and hazelcast store nothing; watch and events include a commit to SQLite");
             sheet.setColumnOrder(benchmark.subjects);
-            // The heap is measured first, because the messages that the other modes leave in topics expire later.
             if (modes.contains("fan-out")) {
                 benchmark.warmUpFanOut();
                 for (int size : audiences) {
@@ -67,12 +66,15 @@ public final class WatchBenchmark implements AutoCloseable {
                 }
             }
             if (modes.contains("streams") && benchmark.subjects.contains("watch")) {
+                benchmark.discardMusterCluster();
                 benchmark.measureStreams(streams);
             }
             if (modes.contains("writer")) {
+                benchmark.discardMusterCluster();
                 benchmark.measureWriter();
             }
             if (modes.contains("latency")) {
+                benchmark.discardMusterCluster();
                 benchmark.measureLatency(rate);
             }
         }
@@ -111,27 +113,42 @@ public final class WatchBenchmark implements AutoCloseable {
 
     private void measureLatency(int rate) throws IOException, InterruptedException {
         String cell = rate + " updates/s, 1 subscriber";
-        for (int round = -warmUps; round < rounds; round++) {
-            sheet.reportProgress(cell + ", round " + round);
-            int roundRate = round < 0 ? Math.min(WARM_UP_RATE, 5 * rate) : rate;
-            long intervalNanos = TimeUnit.SECONDS.toNanos(1) / roundRate;
-            for (String subject : RoundOrder.forRound(subjects, round + warmUps)) {
-                ChannelSession channel = newChannel(subject);
-                channel.subscribe(1, intervalNanos);
-                int count = channel.publish(roundRate * seconds, intervalNanos);
-                NamedValues report = channel.awaitReport(count);
-                channel.verify();
-                if (round >= 0) {
-                    if (!subject.equals("watch")) {
-                        requireAllDelivered(subject, report.getDouble("deliveries"), count);
-                    }
-                    for (String percentile : List.of("p50", "p99", "max")) {
-                        sheet.add(cell, percentile + " ms", subject, report.getDouble(percentile));
-                    }
-                    sheet.add(cell, "% delivered", subject, 100 * report.getDouble("deliveries") / count);
-                }
+        sheet.reportProgress("latency, warm-up");
+        for (int round = 0; round < warmUps; round++) {
+            for (String subject : subjects) {
+                warmUpLatency(subject);
             }
         }
+        long intervalNanos = TimeUnit.SECONDS.toNanos(1) / rate;
+        for (int round = 0; round < rounds; round++) {
+            sheet.reportProgress(cell + ", round " + round);
+            for (String subject : RoundOrder.forRound(subjects, round)) {
+                ChannelSession channel = newChannel(subject);
+                channel.subscribe(1, intervalNanos);
+                int count = channel.publish(rate * seconds, intervalNanos);
+                NamedValues report = channel.awaitReport(count);
+                channel.verify();
+                if (!subject.equals("watch")) {
+                    requireAllDelivered(subject, report.getDouble("deliveries"), count);
+                }
+                for (String percentile : List.of("p50", "p99", "max")) {
+                    sheet.add(cell, percentile + " ms", subject, report.getDouble(percentile));
+                }
+                sheet.add(cell, "% delivered", subject, 100 * report.getDouble("deliveries") / count);
+            }
+        }
+    }
+
+    /** One stored entity may not sustain the warm-up rate, so it writes as fast as it can instead. */
+    private void warmUpLatency(String subject) throws IOException, InterruptedException {
+        long intervalNanos = TimeUnit.SECONDS.toNanos(1) / WARM_UP_RATE;
+        ChannelSession channel = newChannel(subject);
+        channel.subscribe(1, intervalNanos);
+        boolean isStored = subject.equals("watch") || subject.equals("events");
+        channel.awaitReport(
+                isStored
+                        ? channel.saturate(seconds).getInt("sequence")
+                        : channel.publish(WARM_UP_RATE * seconds, intervalNanos));
     }
 
     private void warmUpFanOut() throws IOException, InterruptedException {
@@ -219,6 +236,14 @@ public final class WatchBenchmark implements AutoCloseable {
             clusters.put(system, cluster);
         }
         return new ChannelSession(cluster, subject);
+    }
+
+    /** Keeps the threads and subscribers that one mode leaves behind out of the next. */
+    private void discardMusterCluster() throws IOException {
+        BenchCluster used = clusters.remove("muster");
+        if (used != null) {
+            used.close();
+        }
     }
 
     private static BenchCluster startCluster(String system) throws IOException, InterruptedException {
