@@ -164,7 +164,9 @@ final class LiveLoad {
                 .forEach(client -> client.run(node -> LiveClient.current().releaseWrites()));
     }
 
-    /** Waits until each of the nodes has had further writes acknowledged, and each of its subscribers further updates. */
+    /**
+     * Waits until each of the nodes has had further writes acknowledged, and each of its subscribers further updates.
+     */
     void awaitProgress(List<ClusterNode> clients) {
         List<LiveRecording> before = clients.stream().map(LiveLoad::recordingOf).toList();
         List<Function<LiveRecording, List<Entry>>> parts = List.of(

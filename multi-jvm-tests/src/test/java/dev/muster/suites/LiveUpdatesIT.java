@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests live updates on three nodes, each of which subscribes, writes and publishes while the owner fails. After every fault,
- * watchers never go back in time and end on the final value, followers get each event once, and every lost message of a
- * topic is signaled; see {@link LiveChecks}.
+ * Tests live updates on three nodes, each of which subscribes, writes and publishes while the owner fails. After every
+ * fault, watchers never go back in time and end on the final value, followers get each event once, and every lost
+ * message of a topic is signaled; see {@link LiveChecks}.
  */
 @Tag("slow")
 class LiveUpdatesIT {

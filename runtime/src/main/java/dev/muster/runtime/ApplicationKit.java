@@ -192,7 +192,8 @@ public final class ApplicationKit implements AutoCloseable {
      * application; {@link #settle} returns once the subscription has caught up.
      *
      * <p>You can also subscribe a {@link Flow.Subscriber} of your own. It is called on the test's thread while the
-     * application runs, and if it throws anything, the test fails. All subscriptions survive faults, restarts and releases.
+     * application runs, and if it throws anything, the test fails. All subscriptions survive faults, restarts and
+     * releases.
      */
     public <T> Collected<T> collect(Flow.Publisher<T> publisher) {
         run.requireOpenCluster();
@@ -241,8 +242,8 @@ public final class ApplicationKit implements AutoCloseable {
     /**
      * Stops injecting faults, and runs the application until everything that is under way has finished: every ask is
      * answered, every outbox is empty, every pipe has completed, every due reminder has fired, every workflow has
-     * ended, and every consumer and subscriber has caught up. It waits for the pauses, timeouts and retries of workflows, however long
-     * they are, but not for timers and reminders that are not yet due.
+     * ended, and every consumer and subscriber has caught up. It waits for the pauses, timeouts and retries of
+     * workflows, however long they are, but not for timers and reminders that are not yet due.
      *
      * @throws AssertionError if some work makes no progress for an hour of virtual time. The message says what waits
      *     for what

@@ -60,11 +60,11 @@ public final class EntityEvents<V> {
      * Returns the events that are stored from now on. "Now" is fixed during this call, which blocks while it reads the
      * store, and not when the stream starts to run. Each run of the stream starts from the same point.
      *
-     * <p>The stream contains every event whose write begins after this method has returned, on any node. A write that is
-     * concurrent with the call may or may not be included. On SQLite and PostgreSQL, the stream starts after the events that
-     * were acknowledged before the call, except that PostgreSQL may include some that another node is still adding to
-     * the event log. On Cassandra, whose index has a resolution of one second, it also includes the events of up
-     * to about two seconds before the call.
+     * <p>The stream contains every event whose write begins after this method has returned, on any node. A write that
+     * is concurrent with the call may or may not be included. On SQLite and PostgreSQL, the stream starts after the
+     * events that were acknowledged before the call, except that PostgreSQL may include some that another node is still
+     * adding to the event log. On Cassandra, whose index has a resolution of one second, it also includes the events of
+     * up to about two seconds before the call.
      *
      * <p>To continue after a failure, pass the offset of the last event to {@link #after}.
      *

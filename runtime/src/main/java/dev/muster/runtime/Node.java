@@ -792,8 +792,8 @@ public final class Node implements AutoCloseable {
         }
 
         /**
-         * Enables {@linkplain Node#topic topics}. They are spread over the nodes that enable them, like the entities of one
-         * more type, and need no store. Off by default.
+         * Enables {@linkplain Node#topic topics}. They are spread over the nodes that enable them, like the entities of
+         * one more type, and need no store. Off by default.
          */
         public Builder topics() {
             declarations = declarations.withTopics();

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 
 /** Checks Muster's guarantees on random applications; the package {@code generator} describes how. */
 class GeneratedApplicationsTest {
-    private static final SeedSearch SEARCH = new SeedSearch(GeneratedApplication::new, List.of(Feature.values(), RarePath.values()));
+    private static final SeedSearch SEARCH =
+            new SeedSearch(GeneratedApplication::new, List.of(Feature.values(), RarePath.values()));
 
     @Test
     void a_few_generated_applications_keep_all_guarantees() {

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the guarantees of workflows on random graphs; the package {@code generator.graphs} describes how. */
 class GeneratedGraphsTest {
-    private static final SeedSearch SEARCH = new SeedSearch(GeneratedGraphs::new, List.<Enum<?>[]>of(GraphPath.values()));
+    private static final SeedSearch SEARCH =
+            new SeedSearch(GeneratedGraphs::new, List.<Enum<?>[]>of(GraphPath.values()));
 
     @Test
     void a_few_generated_graphs_keep_all_guarantees() {

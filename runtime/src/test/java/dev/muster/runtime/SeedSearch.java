@@ -1,11 +1,6 @@
 package dev.muster.runtime;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.muster.runtime.generator.GeneratedScenario;
-import java.util.function.LongFunction;
-import dev.muster.runtime.generator.GeneratedApplication;
-import dev.muster.runtime.generator.RarePath;
 import dev.muster.runtime.kit.SeedRun;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.simulation.FaultInjector;
@@ -15,9 +10,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /**
  * Runs a generator over a range of seeds, and reports failures and coverage. The system properties {@code
@@ -51,7 +45,7 @@ final class SeedSearch {
     }
 
     /** Searches the range that the system properties select, which by default starts at seed 1. */
-List<String> searchConfiguredRange(int defaultSeeds) {
+    List<String> searchConfiguredRange(int defaultSeeds) {
         return search(Long.getLong("generator.first-seed", 1), Integer.getInteger("generator.seeds", defaultSeeds), 0);
     }
 

@@ -181,8 +181,8 @@ public final class EntityKit<E extends Entity<E>> {
     }
 
     /**
-     * Processes queued responses and pipe results, then returns all messages that the entity has published to a topic so
-     * far, in order. The kit accepts every message immediately.
+     * Processes queued responses and pipe results, then returns all messages that the entity has published to a topic
+     * so far, in order. The kit accepts every message immediately.
      *
      * @param topic the name that the entity passed to {@link Entity#topic}
      * @param type the class that it passed

@@ -98,24 +98,24 @@ public interface EntityRef<E extends Entity<E>> {
     }
 
     /**
-     * Returns a publisher that sends a query, and sends it again whenever its reply may have changed. The entity needs no
-     * code for this.
+     * Returns a publisher that sends a query, and sends it again whenever its reply may have changed. The entity needs
+     * no code for this.
      *
      * <pre>{@code
      * Flow.Publisher<Status> status = node.entity(Order.class, "17").watch(new Order.GetStatus());
      * }</pre>
      *
-     * <p>A subscriber first gets the current reply, and then each different one. Replies reflect only committed writes and
-     * never go back in time, but a subscriber that is slower than the changes skips to the newest. The subscription
+     * <p>A subscriber first gets the current reply, and then each different one. Replies reflect only committed writes
+     * and never go back in time, but a subscriber that is slower than the changes skips to the newest. The subscription
      * survives hand-offs, failovers and releases, and keeps the entity in memory. All subscribers on a node share one
      * connection to the entity and get the same objects, which they must not modify. They are called as described at
      * {@link Feed}.
      *
-     * <p>The subscription fails with {@link RequestRejected} if the handler rejects the query, replies with null, defers
-     * its reply, or would write, send or schedule anything; nothing is done in that case. It fails with
+     * <p>The subscription fails with {@link RequestRejected} if the handler rejects the query, replies with null,
+     * defers its reply, or would write, send or schedule anything; nothing is done in that case. It fails with
      * {@link EntityFailed} if the handler throws. Muster cannot see a handler change the entity's fields, so watch only
-     * requests that do not. Replies are compared with {@code equals}, and the passing of time alone does not cause a new
-     * one.
+     * requests that do not. Replies are compared with {@code equals}, and the passing of time alone does not cause a
+     * new one.
      *
      * @throws UnserializableMessage if the query cannot be encoded
      */

@@ -1,8 +1,8 @@
 package dev.muster.sharding;
 
 /**
- * The live events of one entity, or the messages of a {@link Topic}. Subscribing to the feed itself starts from now, with
- * an {@link Update.Started}; {@link #after} resumes from a position.
+ * The live events of one entity, or the messages of a {@link Topic}. Subscribing to the feed itself starts from now,
+ * with an {@link Update.Started}; {@link #after} resumes from a position.
  *
  * <p>Items arrive in order and never twice. Wherever one may be missing, the subscriber gets an {@link Update.Gap}. A
  * subscription survives hand-offs, failovers and releases, and lasts until it is canceled or its node stops, which is

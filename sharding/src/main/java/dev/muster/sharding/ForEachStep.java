@@ -124,7 +124,8 @@ public final class ForEachStep<P, I, R> {
     }
 
     /**
-     * Declares that an item's compensation is safe even if its call never arrived. See {@link WorkflowStep#undoEvenIfUnknown}.
+     * Declares that an item's compensation is safe even if its call never arrived. See
+     * {@link WorkflowStep#undoEvenIfUnknown}.
      *
      * @return this step
      */
@@ -184,7 +185,8 @@ public final class ForEachStep<P, I, R> {
     }
 
     /**
-     * Sets the step that follows an item's last attempt, once the others are compensated. See {@link WorkflowStep#onRetriesExhausted}.
+     * Sets the step that follows an item's last attempt, once the others are compensated. See
+     * {@link WorkflowStep#onRetriesExhausted}.
      *
      * @return this step
      */

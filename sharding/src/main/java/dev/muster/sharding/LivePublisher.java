@@ -7,8 +7,8 @@ import java.util.concurrent.Flow;
 import java.util.function.Consumer;
 
 /**
- * A publisher of live updates, as returned by {@link EntityRef#watch} and {@link Feed#after}. It never completes. Subscribe
- * to it like to any other {@link Flow.Publisher}, or pass a function to {@link #forEach}.
+ * A publisher of live updates, as returned by {@link EntityRef#watch} and {@link Feed#after}. It never completes.
+ * Subscribe to it like to any other {@link Flow.Publisher}, or pass a function to {@link #forEach}.
  *
  * @param <T> the type of the elements
  */
@@ -23,8 +23,8 @@ public interface LivePublisher<T> extends Flow.Publisher<T> {
      * printing.cancel(false);
      * }</pre>
      *
-     * @return a future that stands for the subscription. Cancel it to unsubscribe. It fails if the subscription fails or
-     *     the function throws, and never completes normally by itself
+     * @return a future that stands for the subscription. Cancel it to unsubscribe. It fails if the subscription fails
+     *     or the function throws, and never completes normally by itself
      */
     default CompletableFuture<Void> forEach(Consumer<? super T> action) {
         FunctionSubscriber<T> subscriber =

@@ -7,8 +7,8 @@ package dev.muster.sharding;
  * @param failedStep the step at which that failure happened; empty if the workflow had already completed, or if the
  *     cause is {@link Cause#UNKNOWN}
  * @param reason the text of the rejection, failure or request
- * @param originalKey the idempotency key that the call of the compensated step received. A service can use it to find the
- *     call that it should reverse, or to refuse that call if it arrives later
+ * @param originalKey the idempotency key that the call of the compensated step received. A service can use it to find
+ *     the call that it should reverse, or to refuse that call if it arrives later
  */
 public record UndoContext(Cause cause, String failedStep, String reason, String originalKey) {
     /** The kinds of failure that start a compensation. */

@@ -25,8 +25,8 @@ public sealed interface Update<T> {
     record Item<T>(FeedPosition position, T value) implements Update<T> {}
 
     /**
-     * The first element of a subscription that starts from now. Everything after its position follows, so state that you
-     * load now cannot miss a change.
+     * The first element of a subscription that starts from now. Everything after its position follows, so state that
+     * you load now cannot miss a change.
      *
      * @param <T> the type of the feed's values
      */
@@ -41,7 +41,9 @@ public sealed interface Update<T> {
 
     /** Why items may be missing. */
     enum GapReason {
-        /** The topic has moved to another node or was dropped from memory, and with it the messages that it retained. */
+        /**
+         * The topic has moved to another node or was dropped from memory, and with it the messages that it retained.
+         */
         OWNER_CHANGED,
         /** The subscriber fell further behind than the topic retains messages. */
         FELL_BEHIND,

@@ -262,8 +262,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * of the earlier steps starts now. Check with the service first: if the call did take effect, nothing will reverse
      * it. In that case send {@link #undo} and then {@link #skip}, which compensates the step too.
      *
-     * @param step the name of the current step or the path of a branch. The request is rejected unless it has a call with
-     *     an unknown outcome
+     * @param step the name of the current step or the path of a branch. The request is rejected unless it has a call
+     *     with an unknown outcome
      * @param reason reported by {@link WorkflowStatus#reason()}; truncated to 500 characters
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> undoAssumingNoEffect(
@@ -285,7 +285,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      *
      * @param name identifies the step in stored workflows, so later releases must keep it
      * @param action returns the step's action from {@link #ask}, {@link #call}, {@link #callBlocking}, {@link #pause},
-     *     {@link #child}, {@link #nothing} or {@link #refuse}. It can run more than once, so it must have no side effects
+     *     {@link #child}, {@link #nothing} or {@link #refuse}. It can run more than once, so it must have no side
+     *     effects
      * @return the step, on which you can set a compensation, a deadline and other options
      * @throws IllegalStateException if the name is empty or already in use, or the constructor has returned
      */
@@ -398,16 +399,16 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     }
 
     /**
-     * Declares a step that only selects the next one. The choice is stored, so a later release never makes it again. Call
-     * this in the constructor.
+     * Declares a step that only selects the next one. The choice is stored, so a later release never makes it again.
+     * Call this in the constructor.
      *
      * <pre>{@code
      * choose("size", plan -> plan.cents() > 100_000 ? "review" : "pay", "review", "pay");
      * }</pre>
      *
      * @param name identifies the step in stored workflows, so later releases must keep it
-     * @param choice returns one of the targets, and must have no side effects. If it throws or returns anything else, the
-     *     workflow becomes stuck and tries again
+     * @param choice returns one of the targets, and must have no side effects. If it throws or returns anything else,
+     *     the workflow becomes stuck and tries again
      * @param targets the names of steps, or {@link WorkflowStep#END}; the node refuses to start if one does not exist
      * @throws IllegalStateException if the name is empty or in use, there is no target, or the constructor has returned
      */
@@ -428,8 +429,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     }
 
     /**
-     * Declares a step whose branches run at the same time. It completes when all of them have succeeded. Call this in the
-     * constructor.
+     * Declares a step whose branches run at the same time. It completes when all of them have succeeded. Call this in
+     * the constructor.
      *
      * <pre>{@code
      * parallel("prepare",
@@ -444,8 +445,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * @param name identifies the step in stored workflows, so later releases must keep it
      * @param branches 1 to 100 results of {@link #branch}, with different names
      * @return the step, on which you can set a condition, a deadline and transitions
-     * @throws IllegalStateException if a name is empty or in use, an argument is not a new branch, or the constructor has
-     *     returned
+     * @throws IllegalStateException if a name is empty or in use, an argument is not a new branch, or the constructor
+     *     has returned
      */
     @SafeVarargs
     protected final WorkflowStep<P, Void> parallel(String name, WorkflowStep<P, ?>... branches) {
@@ -468,8 +469,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     }
 
     /**
-     * Returns a branch for {@link #parallel}. A branch is like a step without a deadline or transitions. For a branch of
-     * several steps, return a {@link #child}.
+     * Returns a branch for {@link #parallel}. A branch is like a step without a deadline or transitions. For a branch
+     * of several steps, return a {@link #child}.
      *
      * @param name identifies the branch within its step, so later releases must keep it
      * @param action returns the branch's action, as for {@link #step}
@@ -486,11 +487,12 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     }
 
     /**
-     * Declares a step that runs an action for each item of a collection in the plan, with a limit on how many run at once.
-     * Failures are handled as for {@link #parallel}, and no further item starts after one. Call this in the constructor.
+     * Declares a step that runs an action for each item of a collection in the plan, with a limit on how many run at
+     * once. Failures are handled as for {@link #parallel}, and no further item starts after one. Call this in the
+     * constructor.
      *
-     * <p>The step is refused if there are more than 1,000 items, or if a key is empty, longer than 200 characters or used
-     * twice. It is also refused if it and the completed steps outside loops have more than 5,000 items in total.
+     * <p>The step is refused if there are more than 1,000 items, or if a key is empty, longer than 200 characters or
+     * used twice. It is also refused if it and the completed steps outside loops have more than 5,000 items in total.
      *
      * @param name identifies the step in stored workflows, so later releases must keep it
      * @param items returns the items, which the plan must keep for as long as they may be compensated
@@ -597,8 +599,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * child is undone, the step is rejected.
      *
      * <p>Compensating the step undoes the child, even if it has completed, unless the step declares its own
-     * {@link WorkflowStep#undo} or is part of a loop. Muster derives the child's id, and erases the child when the parent
-     * can no longer undo it, or later if the child calls {@link #forgetAfter}. Children can be nested 16 deep.
+     * {@link WorkflowStep#undo} or is part of a loop. Muster derives the child's id, and erases the child when the
+     * parent can no longer undo it, or later if the child calls {@link #forgetAfter}. Children can be nested 16 deep.
      *
      * @throws IllegalArgumentException if the type is not registered
      */

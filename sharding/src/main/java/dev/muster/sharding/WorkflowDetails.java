@@ -33,7 +33,8 @@ public record WorkflowDetails(
     /**
      * One branch or item in progress.
      *
-     * @param status its status. The step is the branch's path, such as {@code ship/17}, which {@link Workflow#skip} accepts
+     * @param status its status. The step is the branch's path, such as {@code ship/17}, which {@link Workflow#skip}
+     *     accepts
      * @param childType the type of the child workflow that it runs; empty if there is none
      * @param childId the id of that child; empty if there is none
      */

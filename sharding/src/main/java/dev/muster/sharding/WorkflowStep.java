@@ -71,8 +71,8 @@ public final class WorkflowStep<P, R> {
     }
 
     /**
-     * Declares that the compensation is safe even if the step's call never arrived. When the step fails or the workflow is
-     * aborted, Muster then runs the compensation at once, instead of repeating the call until its outcome is known.
+     * Declares that the compensation is safe even if the step's call never arrived. When the step fails or the workflow
+     * is aborted, Muster then runs the compensation at once, instead of repeating the call until its outcome is known.
      *
      * <p>The plan lacks the call's result in that case, and the call may still reach the service <em>after</em> the
      * compensation. The service must therefore remember the cancellation, for example by
@@ -125,9 +125,9 @@ public final class WorkflowStep<P, R> {
     }
 
     /**
-     * Continues at another step, instead of aborting the workflow, if this step misses its {@linkplain #within deadline}.
-     * A message or call that is under way is resolved first. If it turns out to have succeeded, the step completes
-     * normally.
+     * Continues at another step, instead of aborting the workflow, if this step misses its {@linkplain #within
+     * deadline}. A message or call that is under way is resolved first. If it turns out to have succeeded, the step
+     * completes normally.
      *
      * @param target the name of a step, or {@link #END}
      * @return this step

@@ -149,8 +149,8 @@ public abstract class StoreReader implements AutoCloseable {
     public abstract EventOffset offsetAt(Instant time);
 
     /**
-     * Returns an offset that precedes every event whose write begins after this call, and follows as many of the earlier
-     * ones as the store can tell apart. It does not depend on this node's wall clock.
+     * Returns an offset that precedes every event whose write begins after this call, and follows as many of the
+     * earlier ones as the store can tell apart. It does not depend on this node's wall clock.
      */
     public EventOffset currentOffset() {
         return offsetAt(Instant.ofEpochMilli(Long.MAX_VALUE)); // A numbered log ends at its last committed event.

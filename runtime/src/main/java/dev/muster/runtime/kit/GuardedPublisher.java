@@ -6,8 +6,8 @@ import java.util.Objects;
 import java.util.concurrent.Flow;
 
 /**
- * A publisher that a test gets from the kit. It has the checks of a {@link GuardedRef}, adds each element to the trace, and
- * fails the run if a subscriber throws, which a node would only log.
+ * A publisher that a test gets from the kit. It has the checks of a {@link GuardedRef}, adds each element to the trace,
+ * and fails the run if a subscriber throws, which a node would only log.
  */
 final class GuardedPublisher<T> implements LivePublisher<T> {
     private final SeedRun run;

@@ -14,8 +14,8 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /**
- * Formats a trace for people. In a failure report, a long trace is shortened to its faults, the entries around each fault, and its end.
- * Text from the application is escaped, so that it can neither forge a line nor break a diagram.
+ * Formats a trace for people. In a failure report, a long trace is shortened to its faults, the entries around each
+ * fault, and its end. Text from the application is escaped, so that it can neither forge a line nor break a diagram.
  */
 public final class TraceFormat {
     /** A report shows a trace of up to this many entries whole. A longer one is cut to about this many. */

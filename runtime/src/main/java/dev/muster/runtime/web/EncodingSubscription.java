@@ -21,8 +21,8 @@ import org.slf4j.Logger;
  * Turns the elements of one subscription into the messages that {@link ServerSentEvents} describes.
  *
  * <p>It requests one element at a time, and only while its own subscriber has demand, so that a slow client of a watch
- * gets the newest reply instead of a buffered one. All signals to the subscriber come from {@link #drain}, which runs on
- * one thread at a time.
+ * gets the newest reply instead of a buffered one. All signals to the subscriber come from {@link #drain}, which runs
+ * on one thread at a time.
  */
 final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscription {
     private static final Logger LOG = OneLineLogger.of(ServerSentEvents.class);

@@ -3,8 +3,8 @@ package dev.muster.runtime.web;
 import java.util.Objects;
 
 /**
- * Thrown by a {@link Handler} or an {@link EventsHandler} to refuse a request. The client gets the status and an RFC 9457
- * problem document, and nothing is logged.
+ * Thrown by a {@link Handler} or an {@link EventsHandler} to refuse a request. The client gets the status and an RFC
+ * 9457 problem document, and nothing is logged.
  */
 public final class HttpProblem extends RuntimeException {
     private static final long serialVersionUID = 1L;

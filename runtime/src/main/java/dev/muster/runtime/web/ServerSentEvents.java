@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * <p>A stream consists of these messages:
  *
  * <ul>
- *   <li>First, one without data that sets {@code retry} to a random time between 0.5 and 3 seconds, so that the browsers
- *       of a stopped node do not all reconnect at once.
+ *   <li>First, one without data that sets {@code retry} to a random time between 0.5 and 3 seconds, so that the
+ *       browsers of a stopped node do not all reconnect at once.
  *   <li>An unnamed event for each reply, event or message. Its data is the value as JSON, with the names that Muster
  *       stores. A subtype of a sealed type has its name in the property {@code "@type"}.
  *   <li>For a feed, {@code started} with the data <code>{}</code> when it starts from now, and {@code gap} with data
- *       such as <code>{"reason":"OWNER_CHANGED"}</code> wherever items may be missing. The id of each event of a feed is
- *       its {@link FeedPosition}.
+ *       such as <code>{"reason":"OWNER_CHANGED"}</code> wherever items may be missing. The id of each event of a feed
+ *       is its {@link FeedPosition}.
  *   <li>If the subscription fails, a final {@code failed} with the data <code>{"reason":"REJECTED"}</code> or <code>
  *       {"reason":"ERROR"}</code>. The details are only logged. Unless the page closes its {@code EventSource}, the
  *       browser tries again after 15 to 90 seconds.
@@ -57,8 +57,8 @@ public final class ServerSentEvents {
     }
 
     /**
-     * Returns the events for a feed. A new client starts after {@code start}, such as {@link FeedPosition#START}, and one
-     * that reconnects continues where it was.
+     * Returns the events for a feed. A new client starts after {@code start}, such as {@link FeedPosition#START}, and
+     * one that reconnects continues where it was.
      */
     public static ServerSentEvents of(Feed<?> feed, FeedPosition start) {
         return new ServerSentEvents(feed.after(start), feed);

@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * The threads that open and write event streams.
  *
  * <p>An {@link Exchange} has only blocking writes. They return at once while the socket's buffer has room, so a few
- * threads serve all clients. When tasks block, the pool adds threads until they return. It adds two for each, so that it
- * catches up quickly if many clients stall together. The queue holds at most one task per client.
+ * threads serve all clients. When tasks block, the pool adds threads until they return. It adds two for each, so that
+ * it catches up quickly if many clients stall together. The queue holds at most one task per client.
  */
 final class StreamWriterPool implements Executor {
     private static final int MIN_THREADS = 8;

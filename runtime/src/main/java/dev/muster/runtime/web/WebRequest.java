@@ -44,7 +44,7 @@ public record WebRequest(
 
     /** Omits the headers, because they may contain credentials. */
     @Override
-    public String toString() {
+    public final String toString() {
         return "WebRequest[method=" + method + ", path=" + path + ", parameters=" + parameters + ", query=" + query
                 + ", body=" + body + "]";
     }

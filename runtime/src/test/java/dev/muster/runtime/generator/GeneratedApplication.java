@@ -59,7 +59,8 @@ public final class GeneratedApplication implements GeneratedScenario {
             store.poll();
             model.throwIfViolated();
         });
-        LogWatcher log = LogWatcher.install(text -> model.require(false, "Muster must not log an internal error", text));
+        LogWatcher log =
+                LogWatcher.install(text -> model.require(false, "Muster must not log an internal error", text));
         try {
             new Workload(app, model, workflows, consumers, store, random, releases).run();
             model.throwIfViolated();

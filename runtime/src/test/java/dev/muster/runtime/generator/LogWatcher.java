@@ -54,7 +54,9 @@ public final class LogWatcher extends TurboFilter {
             text.append(' ').append(cause);
             Arrays.stream(cause.getStackTrace()).limit(3).forEach(frame -> text.append(" at " + frame));
         }
-        if (level.isGreaterOrEqual(Level.ERROR) || BUG.matcher(text).find()) { onInternalError.accept(text.toString()); }
+        if (level.isGreaterOrEqual(Level.ERROR) || BUG.matcher(text).find()) {
+            onInternalError.accept(text.toString());
+        }
         return FilterReply.DENY;
     }
 }

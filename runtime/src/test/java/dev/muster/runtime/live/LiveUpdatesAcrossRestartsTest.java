@@ -281,7 +281,7 @@ class LiveUpdatesAcrossRestartsTest {
         Purse() {
             super(0L);
             upcast(Euros.class, old -> old.euros() == 2 ? null : new Cents(100 * old.euros()));
-            on(Count.class, count -> reply(state()));
+            on(Purse.Count.class, count -> reply(state()));
         }
 
         @Override
@@ -300,7 +300,7 @@ class LiveUpdatesAcrossRestartsTest {
             upcast(Euros.class, old -> {
                 throw new IllegalStateException("on purpose");
             });
-            on(Count.class, count -> reply(state()));
+            on(BrokenPurse.Count.class, count -> reply(state()));
         }
 
         @Override

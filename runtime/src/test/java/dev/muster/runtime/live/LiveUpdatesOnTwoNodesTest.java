@@ -790,8 +790,8 @@ class LiveUpdatesOnTwoNodesTest {
 
         Register() {
             super(0L);
-            on(Get.class, get -> reply(state()));
-            on(Set.class, set -> save(set.value()).thenDone());
+            on(Register.Get.class, get -> reply(state()));
+            on(Register.Set.class, set -> save(set.value()).thenDone());
             on(Erase.class, erase -> forget().thenDone());
             on(SetAndPublish.class, set -> {
                 publish(set.value());
@@ -803,9 +803,9 @@ class LiveUpdatesOnTwoNodesTest {
             });
             on(Do.class, request -> {
                 switch (request.action()) {
-                    case "tell" -> self().tell(new Set(7));
+                    case "tell" -> self().tell(new Register.Set(7));
                     case "publish" -> publish(7);
-                    case "timer" -> timers().after("set", Duration.ofMillis(1), new Set(7));
+                    case "timer" -> timers().after("set", Duration.ofMillis(1), new Register.Set(7));
                     case "block" -> GATES.get(id()).join();
                     case "wake", "wakeAndWrite", "wakeAndThrow" -> callers.replyAll(7L);
                     default -> {}
@@ -842,11 +842,11 @@ class LiveUpdatesOnTwoNodesTest {
         private long value;
 
         Gauge() {
-            on(Get.class, get -> {
+            on(Gauge.Get.class, get -> {
                 EVALUATIONS.computeIfAbsent(id(), key -> new AtomicInteger()).incrementAndGet();
                 return reply(value + get.offset());
             });
-            on(Set.class, set -> {
+            on(Gauge.Set.class, set -> {
                 value = set.value();
                 return done();
             });

@@ -53,7 +53,9 @@ final class StreamSocket implements AutoCloseable {
         socket.close();
     }
 
-    /** Holds many streams in a process of its own, so that they do not count toward the server's heap and descriptors. */
+    /**
+     * Holds many streams in a process of its own, so that they do not count toward the server's heap and descriptors.
+     */
     public static void main(String[] arguments) throws IOException {
         List<StreamSocket> clients = new ArrayList<>();
         int count = Integer.parseInt(arguments[2]);

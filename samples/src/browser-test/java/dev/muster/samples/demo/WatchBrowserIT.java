@@ -18,8 +18,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that the sample pages keep updating behind a proxy, first when the watched entity's owner is killed and then when
- * the node that serves the page is. The changes come from outside the page, so only a watch can deliver them.
+ * Tests that the sample pages keep updating behind a proxy, first when the watched entity's owner is killed and then
+ * when the node that serves the page is. The changes come from outside the page, so only a watch can deliver them.
  */
 @Tag("slow")
 class WatchBrowserIT {

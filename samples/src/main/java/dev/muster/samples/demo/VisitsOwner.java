@@ -11,8 +11,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which node owns the visits counter. A watch hides failovers, but the demo exists to show them. The lookup sends
- * nothing to the entity, and is local while this node knows the owner. Thread safe.
+ * Tracks which node owns the visits counter. A watch hides failovers, but the demo exists to show them. The lookup
+ * sends nothing to the entity, and is local while this node knows the owner. Thread safe.
  */
 final class VisitsOwner implements AutoCloseable {
     private static final long PERIOD_MILLIS = 250;

@@ -222,8 +222,8 @@ public final class EntityBehavior {
     }
 
     /**
-     * Runs the handler of a watched query, and returns its reply, rejection or failure. If the handler asks for anything
-     * else, that is discarded and the query is rejected.
+     * Runs the handler of a watched query, and returns its reply, rejection or failure. If the handler asks for
+     * anything else, that is discarded and the query is rejected.
      */
     public BehaviorOutput evaluateQuery(Object request) {
         List<BehaviorOutput> outputs = runUserCode(() -> interpret(runHandler(request)));

@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes any value that {@link WireCodec} can encode as JSON, with the same names. The declared type of the value is not
- * known here, so a subtype of a sealed type has its {@code "@type"} property wherever it occurs.
+ * Writes any value that {@link WireCodec} can encode as JSON, with the same names. The declared type of the value is
+ * not known here, so a subtype of a sealed type has its {@code "@type"} property wherever it occurs.
  */
 public final class JsonEncoder {
     private static final ObjectWriter WRITER = WireCodec.MAPPER

@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers the polls of the nodes that watch one entity instance or follow its events. A poll for which there is nothing
- * new is parked until there is, or for a few seconds. Each node has one poll open at a time and carries its own position,
- * so nothing here outlives the instance, and the rate of replies is limited by how fast a node comes back.
+ * new is parked until there is, or for a few seconds. Each node has one poll open at a time and carries its own
+ * position, so nothing here outlives the instance, and the rate of replies is limited by how fast a node comes back.
  *
- * <p>Events and messages are sent as soon as they are committed. Queries run user code, so they are evaluated again by a
- * {@link Refresh} that queues behind the entity's other messages, once for any number of changes.
+ * <p>Events and messages are sent as soon as they are committed. Queries run user code, so they are evaluated again by
+ * a {@link Refresh} that queues behind the entity's other messages, once for any number of changes.
  *
  * <p>Not thread safe: the instance owns it, and drops it when the polls have stopped.
  */
@@ -215,7 +215,9 @@ final class Watchers {
         uncommittedEntries = List.of();
     }
 
-    /** Is called after the entity has handled an input or committed a write, either of which may have changed a reply. */
+    /**
+     * Is called after the entity has handled an input or committed a write, either of which may have changed a reply.
+     */
     void onChanged() {
         for (Iterator<Poll> polls = logPolls.values().iterator(); polls.hasNext(); ) {
             if (tryAnswerFromLog(polls.next(), true)) {

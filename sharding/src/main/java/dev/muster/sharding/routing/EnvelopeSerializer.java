@@ -153,7 +153,11 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             case "S" -> new StoredState(WireFields.readEncoded(in));
             case "T" -> new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readRepliesOnly(in));
             case "U" -> new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readWithEntries(in));
-            case "SC" -> new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readWithEntries(in), new StoredState.Checkpoint(in.readVarint(), in.readVarintAtMost(1) == 1));
+            case "SC" ->
+                new StoredState(
+                        WireFields.readEncoded(in),
+                        DeliveryRecordCodec.readWithEntries(in),
+                        new StoredState.Checkpoint(in.readVarint(), in.readVarintAtMost(1) == 1));
             case "SP" -> StoredPatch.read(in);
             case "K" -> new StoredDeliveryState(DeliveryRecordCodec.readRepliesOnly(in));
             case "M" -> new StoredDeliveryState(DeliveryRecordCodec.readWithEntries(in));

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  * detour is taken.
  *
  * <p>Steps are identified by name, because a release may add, remove or reorder them. A completed step is entered again
- * only if it is part of a loop, and then in a new <em>pass</em>. If the current step does not exist in this release, the
- * workflow is stuck until a release restores it or an operator skips it.
+ * only if it is part of a loop, and then in a new <em>pass</em>. If the current step does not exist in this release,
+ * the workflow is stuck until a release restores it or an operator skips it.
  *
  * <p>Not thread safe; confined to the workflow's entity.
  */
@@ -211,8 +211,8 @@ public final class Saga {
     }
 
     /**
-     * Completes the current step or compensation and moves on. A step that has failed, but succeeded after all, does not
-     * take its detour. An aborted workflow starts compensating now, unless this was its last step and has no
+     * Completes the current step or compensation and moves on. A step that has failed, but succeeded after all, does
+     * not take its detour. An aborted workflow starts compensating now, unless this was its last step and has no
      * compensation, in which case it completes normally.
      *
      * @param target the step that a signal has selected; null for the usual successor
@@ -476,8 +476,8 @@ public final class Saga {
     }
 
     /**
-     * Returns whether the signal for the given step can be accepted now. A signal may arrive before the workflow reaches
-     * its step.
+     * Returns whether the signal for the given step can be accepted now. A signal may arrive before the workflow
+     * reaches its step.
      */
     public boolean acceptsSignal(String stepName) {
         if (!canContinue() || stepsWithPendingResult.contains(stepName) || isCompletedForGood(stepName)) {
@@ -558,7 +558,10 @@ public final class Saga {
         return graph.successorOf(anchor);
     }
 
-    /** Passes over steps that have completed before a release moved them. A cycle of these would be a loop, so this ends. */
+    /**
+     * Passes over steps that have completed before a release moved them. A cycle of these would be a loop, so this
+     * ends.
+     */
     private String skipCompletedSteps(String target) {
         String next = target;
         while (isCompletedForGood(next)) {

@@ -36,7 +36,9 @@ public final class StepGraph {
         return index < policies.size() ? policies.get(index).name() : END;
     }
 
-    /** Returns the step at which the workflow continues after a success, unless a choice or a signal selects another. */
+    /**
+     * Returns the step at which the workflow continues after a success, unless a choice or a signal selects another.
+     */
     public String successorOf(String step) {
         StepPolicy policy = find(step);
         String next = policy == null ? null : policy.edges().next();

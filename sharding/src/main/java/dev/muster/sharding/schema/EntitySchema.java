@@ -259,7 +259,9 @@ public final class EntitySchema {
         return current == null ? legacyRequests.get(name) : current;
     }
 
-    /** Returns whether this workflow type was built with a version of Muster that stores loops, branches and children. */
+    /**
+     * Returns whether this workflow type was built with a version of Muster that stores loops, branches and children.
+     */
     public boolean supportsWorkflowGraphs() {
         return records.containsKey("Workflow.Flow");
     }

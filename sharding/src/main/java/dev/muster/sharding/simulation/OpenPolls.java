@@ -13,9 +13,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the polls of one node's subscriptions, to find the sources with which it has not caught up. A node has caught up
- * exactly when its poll is parked at the owner, because the owner answers any poll for which it has something. Not thread
- * safe.
+ * Follows the polls of one node's subscriptions, to find the sources with which it has not caught up. A node has caught
+ * up exactly when its poll is parked at the owner, because the owner answers any poll for which it has something. Not
+ * thread safe.
  */
 final class OpenPolls {
     /** Longer than the backoff before a failed poll is repeated. */

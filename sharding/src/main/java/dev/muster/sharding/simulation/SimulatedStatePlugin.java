@@ -31,7 +31,8 @@ public final class SimulatedStatePlugin implements DurableStateStoreProvider, Du
 
     @Override
     public CompletionStage<GetObjectResult<Object>> getObject(String persistenceId) {
-        return system.store().read(persistenceId, data -> new GetObjectResult<>(data.stateRecord(), data.recordRevision()));
+        return system.store()
+                .read(persistenceId, data -> new GetObjectResult<>(data.stateRecord(), data.recordRevision()));
     }
 
     @Override

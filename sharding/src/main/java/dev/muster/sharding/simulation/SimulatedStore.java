@@ -56,7 +56,9 @@ public final class SimulatedStore {
 
     /** Returns the serialized size of everything that has been written since the store was created or cleared. */
     public long bytesWritten() {
-        return byPersistenceId.values().stream().mapToLong(StoredData::bytesWritten).sum();
+        return byPersistenceId.values().stream()
+                .mapToLong(StoredData::bytesWritten)
+                .sum();
     }
 
     /** Returns the data of all entities of a type by persistence id, without latency or faults. */
@@ -82,8 +84,8 @@ public final class SimulatedStore {
                 traceCommit(persistenceId, entry.payload());
             }
             if (!isPatchLog(persistenceId)) {
- journalListeners.forEach(listener -> listener.accept(persistenceId));
-}
+                journalListeners.forEach(listener -> listener.accept(persistenceId));
+            }
             return true;
         });
     }

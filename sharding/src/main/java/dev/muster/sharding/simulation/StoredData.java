@@ -141,7 +141,9 @@ public final class StoredData {
     }
 
     private long replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
-        journal.tailMap(fromSequenceNr, true).forEach((number, entry) -> consumer.accept(PersistentRepr.apply(entry.payload(), number, "", "", false, ActorRef.noSender(), "")));
+        journal.tailMap(fromSequenceNr, true)
+                .forEach((number, entry) -> consumer.accept(
+                        PersistentRepr.apply(entry.payload(), number, "", "", false, ActorRef.noSender(), "")));
         return highestSequenceNr;
     }
 

@@ -35,8 +35,9 @@ import scala.concurrent.duration.FiniteDuration;
  * jumps to the next timer. The loop itself therefore makes no random choice: runs differ because messages and store
  * operations get latencies from the seed.
  *
- * <p>An open subscription has heartbeats, which would make idle time as expensive as busy time. Once nothing else has run
- * for a while, the loop therefore postpones all of them, by the same amount, until shortly before the next other timer.
+ * <p>An open subscription has heartbeats, which would make idle time as expensive as busy time. Once nothing else has
+ * run for a while, the loop therefore postpones all of them, by the same amount, until shortly before the next other
+ * timer.
  *
  * <p>Code that blocks on a reply runs the loop recursively, which lets other entities continue in the meantime, as they
  * would on a node. Not thread safe.
@@ -179,8 +180,9 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     }
 
     /**
-     * Sets the wall clock. Timers are unaffected, because they measure elapsed time. A running wake-up schedule does not
-     * notice the jump (see {@link #clockCheckInterval}), so the caller must restart the nodes or handle wake-ups itself.
+     * Sets the wall clock. Timers are unaffected, because they measure elapsed time. A running wake-up schedule does
+     * not notice the jump (see {@link #clockCheckInterval}), so the caller must restart the nodes or handle wake-ups
+     * itself.
      */
     public void setWallClock(Instant now) {
         wallClockOrigin = now.minusNanos(nowNanos);

@@ -118,7 +118,11 @@ final class StoreScanner {
 
     /** Returns the stored state of a durable entity or a workflow; empty if there is none. */
     Optional<StoredState> readState(String persistenceId) {
-        return readWithRetries(view -> PatchedState.read(() -> view.readState(persistenceId), (fromSequenceNr, consumer) -> replay(view, PatchedState.logIdOf(persistenceId), fromSequenceNr, consumer))).map(StoredState.class::cast);
+        return readWithRetries(view -> PatchedState.read(
+                        () -> view.readState(persistenceId),
+                        (fromSequenceNr, consumer) ->
+                                replay(view, PatchedState.logIdOf(persistenceId), fromSequenceNr, consumer)))
+                .map(StoredState.class::cast);
     }
 
     /** Returns whether any event was ever stored under a persistence id. */

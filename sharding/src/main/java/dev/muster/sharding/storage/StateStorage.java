@@ -43,7 +43,12 @@ final class StateStorage implements EntityStorage {
      */
     private PreservedComponents keptComponents = PreservedComponents.NONE;
 
-    StateStorage(Client entity, TypeStorage type, DurableStateUpdateStore<Object> store, Supplier<EntityJournals> journals, Platform platform) {
+    StateStorage(
+            Client entity,
+            TypeStorage type,
+            DurableStateUpdateStore<Object> store,
+            Supplier<EntityJournals> journals,
+            Platform platform) {
         this.journals = journals;
         this.platform = platform;
         this.entity = entity;
@@ -78,7 +83,8 @@ final class StateStorage implements EntityStorage {
     @Override
     public void erase() {
         PatchLog log = activeLog();
-        reportWhenComplete(log == null ? deleteRecord() : log.end().thenComposeAsync(ended -> deleteRecord(), this::runLater));
+        reportWhenComplete(
+                log == null ? deleteRecord() : log.end().thenComposeAsync(ended -> deleteRecord(), this::runLater));
     }
 
     @Override

@@ -11,8 +11,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param checkpoint null unless the entity has a {@link PatchLog}, whose later patches must be applied to this record
  */
-public record StoredState(EncodedValue state, DeliveryRecord deliveryState, @Nullable Checkpoint checkpoint)
-        implements Envelope {
+public record StoredState(
+        EncodedValue state,
+        DeliveryRecord deliveryState,
+        @Nullable Checkpoint checkpoint) implements Envelope {
     /**
      * The position of a record in its patch log.
      *

@@ -29,7 +29,8 @@ public record TypeStorage(
             return new EventStorage(entity, this, EntityJournals.of(system));
         }
         return protocol.isDurable()
-                ? new StateStorage(entity, this, durableStateStore(system), () -> EntityJournals.of(system), Platform.of(system))
+                ? new StateStorage(
+                        entity, this, durableStateStore(system), () -> EntityJournals.of(system), Platform.of(system))
                 : EntityStorage.NONE;
     }
 

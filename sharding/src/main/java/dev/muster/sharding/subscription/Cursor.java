@@ -24,7 +24,9 @@ final class Cursor {
     @Nullable
     Batch<?> batch;
 
-    /** The feed's count of moves when a read found nothing after this position. Another is pointless until it changes. */
+    /**
+     * The feed's count of moves when a read found nothing after this position. Another is pointless until it changes.
+     */
     long idleAtMove = -1;
 
     Cursor(@Nullable FeedPosition start) {

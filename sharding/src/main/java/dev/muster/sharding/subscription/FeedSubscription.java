@@ -19,7 +19,9 @@ final class FeedSubscription<T> implements Flow.Subscription, Runnable {
     /** After this many elements the task yields its thread. */
     private static final int MAX_ELEMENTS_PER_RUN = 256;
 
-    /** The signals that the task has not looked at yet. It starts at 1, so that nothing precedes {@code onSubscribe}. */
+    /**
+     * The signals that the task has not looked at yet. It starts at 1, so that nothing precedes {@code onSubscribe}.
+     */
     private final AtomicInteger signals = new AtomicInteger(1);
 
     private final AtomicLong demand = new AtomicLong();

@@ -15,7 +15,9 @@ final class QueryFeed<R> extends SharedFeed<R> {
 
     private volatile @Nullable R reply;
 
-    /** The hash that {@link #reply} had first. An equal reply may have another encoding, as a set in another order has. */
+    /**
+     * The hash that {@link #reply} had first. An equal reply may have another encoding, as a set in another order has.
+     */
     private long replyId = WatchKey.NO_POSITION;
 
     QueryFeed(PollTarget target, Subscriptions.Source source, Function<Cbor, R> decoder) {

@@ -46,7 +46,9 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
         return new WatchKey(feedId, epoch, position, isImmediate);
     }
 
-    /** Starting a moment early misses nothing, whereas a later poll could be overtaken by the subscriber's own write. */
+    /**
+     * Starting a moment early misses nothing, whereas a later poll could be overtaken by the subscriber's own write.
+     */
     @Override
     boolean canJoinPollInFlight(Cursor cursor) {
         return true;

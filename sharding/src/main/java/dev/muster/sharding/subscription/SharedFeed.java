@@ -80,7 +80,10 @@ abstract class SharedFeed<T> {
     /** Positions a subscriber after the result of its first poll has been applied. Called under the lock. */
     abstract void onReady(Cursor cursor, PollResult result);
 
-    /** Returns a ready subscriber's next element and advances its cursor, or null if there is none. Called under the lock. */
+    /**
+     * Returns a ready subscriber's next element and advances its cursor, or null if there is none. Called under the
+     * lock.
+     */
     abstract @Nullable T next(FeedSubscription<T> subscription);
 
     /** Adds a subscriber. Returns false if the feed has closed. */
@@ -221,7 +224,9 @@ abstract class SharedFeed<T> {
         retryLater(failures, this::poll);
     }
 
-    /** During a rollout, a value that one release cannot read stops being a problem once the entity or this node moves. */
+    /**
+     * During a rollout, a value that one release cannot read stops being a problem once the entity or this node moves.
+     */
     final boolean isPermanent(Throwable failure) {
         return failure instanceof RequestRejected
                 || failure instanceof EntityFailed

@@ -97,8 +97,8 @@ public interface Platform {
     }
 
     /**
-     * Runs an action whose timers only keep an idle subscription alive. A simulation postpones such timers while nothing
-     * else happens, so that idle time passes quickly.
+     * Runs an action whose timers only keep an idle subscription alive. A simulation postpones such timers while
+     * nothing else happens, so that idle time passes quickly.
      */
     default void scheduleAsHeartbeat(Runnable startTimers) {
         startTimers.run();

@@ -60,7 +60,9 @@ public final class UpdateLog {
         return head;
     }
 
-    /** Appends an entry with the next sequence number. {@code value} is null for a journal entry that is not an event. */
+    /**
+     * Appends an entry with the next sequence number. {@code value} is null for a journal entry that is not an event.
+     */
     public void append(@Nullable EncodedValue value, long nowMillis) {
         Entry entry = new Entry(++head, value, nowMillis);
         entries.add(entry);

@@ -57,7 +57,9 @@ final class FanOut<P> {
         return branch;
     }
 
-    /** Runs branches until all have to wait. Returns true if the step has ended, in which case the saga has moved on. */
+    /**
+     * Runs branches until all have to wait. Returns true if the step has ended, in which case the saga has moved on.
+     */
     boolean advance() {
         do {
             propagateFailure();

@@ -24,8 +24,8 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
 
     /**
-     * The size limit of a workflow's state. It leaves 64 KiB for step names, history and failure reasons, so that a failure can
-     * always be stored.
+     * The size limit of a workflow's state. It leaves 64 KiB for step names, history and failure reasons, so that a
+     * failure can always be stored.
      */
     private static final int MAX_STATE_BYTES = WireCodec.MAX_VALUE_BYTES - (64 << 10);
 

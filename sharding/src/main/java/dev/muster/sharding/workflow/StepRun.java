@@ -6,8 +6,8 @@ import dev.muster.sharding.saga.SagaProgress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One {@link Saga} during a {@link Transition}: the workflow's own, or that of a branch. Both kinds take the same inputs,
- * so replies, calls, retries and unknown outcomes are handled in one way.
+ * One {@link Saga} during a {@link Transition}: the workflow's own, or that of a branch. Both kinds take the same
+ * inputs, so replies, calls, retries and unknown outcomes are handled in one way.
  */
 abstract class StepRun<P> {
     private final Saga saga;

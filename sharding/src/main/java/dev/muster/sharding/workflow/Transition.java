@@ -89,7 +89,9 @@ final class Transition<P> {
         branches.add(branch);
     }
 
-    /** Returns the runs that take inputs: the branches of the current step if it has any, and otherwise the workflow. */
+    /**
+     * Returns the runs that take inputs: the branches of the current step if it has any, and otherwise the workflow.
+     */
     List<? extends StepRun<P>> activeRuns() {
         return fanOut == null ? List.of(main) : fanOut.active();
     }
@@ -125,8 +127,8 @@ final class Transition<P> {
     }
 
     /**
-     * Passes a result or signal to the {@code keep} function of a run's current step, and adopts the new plan unless that
-     * fails. The results of compensations are ignored.
+     * Passes a result or signal to the {@code keep} function of a run's current step, and adopts the new plan unless
+     * that fails. The results of compensations are ignored.
      */
     KeepResult<P> keep(StepRun<P> run, @Nullable Object result) {
         if (run.progress().phase() != SagaPhase.RUNNING) {
@@ -148,7 +150,9 @@ final class Transition<P> {
         }
     }
 
-    /** Completes the current step with a signal, or makes the workflow stuck. Returns whether the step has completed. */
+    /**
+     * Completes the current step with a signal, or makes the workflow stuck. Returns whether the step has completed.
+     */
     boolean applySignal(Object signal) {
         StepDefinition.SignalCase<P> signalCase =
                 Objects.requireNonNull(main.definition()).findSignalCase(signal);

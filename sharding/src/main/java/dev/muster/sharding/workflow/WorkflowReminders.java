@@ -16,8 +16,8 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds a workflow's reminders to the write of a {@link Transition}. There are three: the next wake-up, which the branches
- * of a step share, the deadline of the current step, and the erasure of the finished workflow.
+ * Adds a workflow's reminders to the write of a {@link Transition}. There are three: the next wake-up, which the
+ * branches of a step share, the deadline of the current step, and the erasure of the finished workflow.
  */
 public final class WorkflowReminders<P> {
     /** An attempt that takes longer than this counts as failed. If its result arrives later, it is still used. */

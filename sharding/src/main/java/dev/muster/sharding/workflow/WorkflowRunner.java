@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements the request handlers of a {@link Workflow}. This class handles the start, the end and queries, and hands
- * other requests to {@link StepInputs}, {@link SignalHandler} and {@link WorkflowRepairs}. Every handler that changes the
- * workflow does so through one {@link Transition}.
+ * other requests to {@link StepInputs}, {@link SignalHandler} and {@link WorkflowRepairs}. Every handler that changes
+ * the workflow does so through one {@link Transition}.
  *
  * <p>Not thread safe; confined to the workflow's entity.
  */

@@ -15,8 +15,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Changes one workflow, or all that match a filter. A bulk change lists the workflows page by page and sends one request
- * for each. The request repeats the filter, so that the node leaves a workflow alone if it has moved on since the listing.
+ * Changes one workflow, or all that match a filter. A bulk change lists the workflows page by page and sends one
+ * request for each. The request repeats the filter, so that the node leaves a workflow alone if it has moved on since
+ * the listing.
  */
 abstract class WorkflowChangeCommand extends WorkflowsCommand.WorkflowSubcommand {
     private static final String UNFINISHED_PHASES = "running,waiting,undoing,stuck";

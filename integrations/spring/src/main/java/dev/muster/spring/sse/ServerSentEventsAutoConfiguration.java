@@ -19,8 +19,8 @@ final class ServerSentEventsAutoConfiguration {
     private static final Duration DEFAULT_KEEP_ALIVE = Duration.ofSeconds(15);
 
     /**
-     * Longer than the write timeouts of Tomcat and Jetty. Those close a connection outright, whereas the servlet API can
-     * only end a response, which makes a container thread wait for the remaining output.
+     * Longer than the write timeouts of Tomcat and Jetty. Those close a connection outright, whereas the servlet API
+     * can only end a response, which makes a container thread wait for the remaining output.
      */
     private static final Duration DEFAULT_STALL_TIMEOUT = Duration.ofMinutes(2);
 

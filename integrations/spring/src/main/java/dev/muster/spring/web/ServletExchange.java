@@ -39,7 +39,9 @@ final class ServletExchange implements Exchange {
         return request;
     }
 
-    /** Serves the request. An event stream continues asynchronously, so that it does not hold the container's thread. */
+    /**
+     * Serves the request. An event stream continues asynchronously, so that it does not hold the container's thread.
+     */
     void serve(Pages pages) throws IOException {
         if (!request.isAsyncSupported()) {
             pages.serve(this);

@@ -54,7 +54,9 @@ final class GraphGenerator {
                 : new Graph(steps, change, dice.pick(places), dice.chance(0.5));
     }
 
-    /** Within a loop, a step that a release moves behind the current one is reached again, so loops keep their order. */
+    /**
+     * Within a loop, a step that a release moves behind the current one is reached again, so loops keep their order.
+     */
     private boolean canChange(Change change, int index) {
         Step step = steps.get(index);
         return switch (change) {

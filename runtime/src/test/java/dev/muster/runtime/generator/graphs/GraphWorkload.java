@@ -29,9 +29,9 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Drives generated workflows through three phases: starts, signals and operator requests under faults and with a release
- * in the middle; a period without faults, after which each run must have finished or be listed as stuck; and the repair,
- * after which each must finish.
+ * Drives generated workflows through three phases: starts, signals and operator requests under faults and with a
+ * release in the middle; a period without faults, after which each run must have finished or be listed as stuck; and
+ * the repair, after which each must finish.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Any request may be rejected or lost; the ledger sees what happens.
 final class GraphWorkload {

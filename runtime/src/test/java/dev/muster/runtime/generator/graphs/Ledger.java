@@ -38,8 +38,8 @@ final class Ledger {
     private String violation;
 
     /**
-     * One call of a {@code keep} function. A plan holds only the index of its latest entry, so it has a constant size, and
-     * the entries that a stored plan leads to are those whose transition has committed.
+     * One call of a {@code keep} function. A plan holds only the index of its latest entry, so it has a constant size,
+     * and the entries that a stored plan leads to are those whose transition has committed.
      *
      * @param subject the id of an operation, or the visit to a step that took a signal
      * @param signal the number of that signal; -1 for an operation

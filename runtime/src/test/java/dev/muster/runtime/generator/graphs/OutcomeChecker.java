@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Checks the effects that one finished run has left. An undone run must have compensated all that it can. For a completed
- * run, there must be a path through the graph on which each step has either taken effect in full, or has been
+ * Checks the effects that one finished run has left. An undone run must have compensated all that it can. For a
+ * completed run, there must be a path through the graph on which each step has either taken effect in full, or has been
  * compensated and left by a detour, and nothing may have happened off that path.
  */
 final class OutcomeChecker {

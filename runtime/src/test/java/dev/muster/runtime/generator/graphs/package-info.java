@@ -1,6 +1,6 @@
 /**
- * Generates workflows with branches, loops, signals, fan-outs and children, runs them under faults with a release in the
- * middle, and checks their effects from the outside.
+ * Generates workflows with branches, loops, signals, fan-outs and children, runs them under faults with a release in
+ * the middle, and checks their effects from the outside.
  *
  * <p>{@code GraphGenerator} builds one {@code Graph} for each of three levels of nesting, and {@code GraphWorkflow}
  * declares them with the public API. Every cycle in a graph contains a counter step, which increments the pass in the
@@ -12,7 +12,7 @@
  * graph, or that all of them have been compensated. Neither predicts what the saga does next. The stored state is read
  * only to learn when a failure or an end has been committed, and what an operator would see.
  *
- * <p>To add a part, generate it in {@code GraphGenerator}, declare it in {@code GraphWorkflow}, state its rule in {@code
- * Ledger} or {@code OutcomeChecker}, and count its unusual outcomes as a {@code GraphPath}.
+ * <p>To add a part, generate it in {@code GraphGenerator}, declare it in {@code GraphWorkflow}, state its rule in
+ * {@code Ledger} or {@code OutcomeChecker}, and count its unusual outcomes as a {@code GraphPath}.
  */
 package dev.muster.runtime.generator.graphs;

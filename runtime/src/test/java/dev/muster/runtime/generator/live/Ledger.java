@@ -8,7 +8,10 @@ import java.util.stream.IntStream;
 final class Ledger extends EventSourcedEntity<Ledger, Integer, Ledger.Stamped> {
     record Stamped(int stamp) {}
 
-    /** Stores {@code count} events that end with {@code stamp}, and publishes the negated stamp unless the topic is empty. */
+    /**
+     * Stores {@code count} events that end with {@code stamp}, and publishes the negated stamp unless the topic is
+     * empty.
+     */
     record Write(int stamp, int count, String topic) implements Request<Ledger, Void> {}
 
     record Get() implements Request<Ledger, Integer> {}

@@ -17,8 +17,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A Muster node that offers watches, event feeds and topics. It uses the {@code lan} profile, so that its lease outlasts
- * the full collections that measure the heap.
+ * A Muster node that offers watches, event feeds and topics. It uses the {@code lan} profile, so that its lease
+ * outlasts the full collections that measure the heap.
  */
 final class MusterChannels {
     /** The route that streams a watch of the ticker whose id follows. */

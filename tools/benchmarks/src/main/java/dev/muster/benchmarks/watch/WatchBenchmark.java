@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The {@code watch} case. Compares Muster's topics, watches and event feeds with the topics of Pekko and Hazelcast. Each
- * system runs on two JVMs: one owns the channel and publishes, and the other has the subscribers.
+ * The {@code watch} case. Compares Muster's topics, watches and event feeds with the topics of Pekko and Hazelcast.
+ * Each system runs on two JVMs: one owns the channel and publishes, and the other has the subscribers.
  */
 public final class WatchBenchmark implements AutoCloseable {
     private static final List<String> SUBJECTS = List.of("topic", "watch", "events", "pekko", "hazelcast");
