@@ -161,7 +161,7 @@ public final class ApplicationKit implements AutoCloseable {
     }
 
     private String labelOf(Class<?> type, String id) {
-        return run.cluster().testNode().typeContextOf(type).typeName() + " [" + id + "]";
+        return run.cluster().testNode().typeNameOf(type) + " [" + id + "]";
     }
 
     /**

@@ -43,8 +43,8 @@ final class SubscriptionRows {
     private static SourceRow toRow(FeedInfo feed) {
         return new SourceRow(
                 AdminViews.lowerCaseName(feed.kind()),
-                feed.entity().type(),
-                feed.entity().id(),
+                feed.type(),
+                feed.id(),
                 feed.subscribers(),
                 MemberQueryHandler.abbreviateReason(feed.lastFailure()));
     }

@@ -5,7 +5,7 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Update;
-import dev.muster.sharding.codec.JsonEncoder;
+import dev.muster.sharding.bridge.ValueCodec;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Queue;
@@ -116,7 +116,7 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
     }
 
     private static String toJson(Object value) {
-        return Json.write(json -> JsonEncoder.write(json, value));
+        return Json.write(json -> ValueCodec.writeJson(json, value));
     }
 
     static String reasonJson(String reason) {

@@ -9,13 +9,16 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The threads that open and write event streams.
  *
  * <p>An {@link Exchange} has only blocking writes. They return at once while the socket's buffer has room, so a few
- * threads serve all clients. When tasks block, the pool adds threads until they return. It adds two for each, so that
- * it catches up quickly if many clients stall together. The queue holds at most one task per client.
+ * threads serve all clients. When so many tasks block that the others stop completing, the pool adds threads until
+ * they return. It adds two for each, so that it catches up quickly if many clients stall together. A task that is slow
+ * only because the processors are busy must not add threads, which would slow the others further. The queue holds at
+ * most one task per client.
  */
 final class StreamWriterPool implements Executor {
     private static final int MIN_THREADS = 8;
@@ -34,6 +37,7 @@ final class StreamWriterPool implements Executor {
 
     private final Map<Thread, Long> startNanosByThread = new ConcurrentHashMap<>();
     private final AtomicBoolean isCheckScheduled = new AtomicBoolean();
+    private final LongAdder completedSinceCheck = new LongAdder();
     private final ScheduledExecutorService timer;
 
     StreamWriterPool(ScheduledExecutorService timer) {
@@ -49,6 +53,7 @@ final class StreamWriterPool implements Executor {
                 task.run();
             } finally {
                 startNanosByThread.remove(Thread.currentThread());
+                completedSinceCheck.increment();
             }
         });
         scheduleCheck();
@@ -74,7 +79,8 @@ final class StreamWriterPool implements Executor {
             scheduleCheck();
         }
         int size = (int) Math.min(MAX_THREADS, MIN_THREADS + 2 * blocked);
-        if (size > threads.getMaximumPoolSize()) {
+        boolean isProgressing = completedSinceCheck.sumThenReset() >= MIN_THREADS;
+        if (size > threads.getMaximumPoolSize() && !isProgressing) {
             threads.setMaximumPoolSize(size);
             threads.setCorePoolSize(size);
         } else if (size < threads.getMaximumPoolSize()) {

@@ -1,10 +1,13 @@
 package dev.muster.sharding.bridge;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.CanonicalEncoding;
 import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.codec.JsonEncoder;
 import dev.muster.sharding.codec.TypeCodec;
 import dev.muster.sharding.codec.WireCodec;
+import java.io.IOException;
 import java.util.Objects;
 
 /**
@@ -28,6 +31,11 @@ public final class ValueCodec<T> {
         this.type = type;
         this.typeName = WireCodec.versionedTypeName(type);
         this.codec = TypeCodec.of(type);
+    }
+
+    /** Writes any value that can be encoded as JSON, with the names under which it is stored. */
+    public static void writeJson(JsonGenerator json, Object value) throws IOException {
+        JsonEncoder.write(json, value);
     }
 
     /** Returns the type's wire name, including its version if that is greater than 1. */

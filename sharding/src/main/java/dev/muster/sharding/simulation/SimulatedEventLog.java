@@ -58,7 +58,7 @@ public final class SimulatedEventLog {
 
     /** Returns the name under which the events of an entity class are stored. */
     public String storedName(Class<?> type) {
-        return node.typeContextOf(type).typeName();
+        return node.typeNameOf(type);
     }
 
     public Object decodeEvent(Class<?> type, Object stored) {

@@ -220,6 +220,11 @@ public final class SimulatedNode
         return requireGateway(type).typeContext();
     }
 
+    /** Returns the wire name of an entity class. */
+    public String typeNameOf(Class<?> type) {
+        return typeContextOf(type).typeName();
+    }
+
     private SimulatedGateway requireGateway(Class<?> type) {
         SimulatedGateway gateway = gatewaysByClass.get(type);
         if (gateway == null) {

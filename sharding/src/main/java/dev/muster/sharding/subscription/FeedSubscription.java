@@ -146,7 +146,7 @@ final class FeedSubscription<T> implements Flow.Subscription, Runnable {
         SharedFeed<T> source = feed;
         LOG.warn(
                 "Canceled a subscriber of {} because it threw an exception",
-                source == null ? "a feed" : source.describe().entity(),
+                source == null ? "a feed" : source.entity(),
                 thrown);
     }
 }

@@ -4,6 +4,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.WatchKey;
 import dev.muster.sharding.watch.PollResult;
 import java.time.Duration;
@@ -249,11 +250,16 @@ abstract class SharedFeed<T> {
         return subscribers;
     }
 
+    final EntityName entity() {
+        return source.entity();
+    }
+
     final Subscriptions registry() {
         return registry;
     }
 
     final synchronized Subscriptions.FeedInfo describe() {
-        return new Subscriptions.FeedInfo(source.kind(), source.entity(), subscribers.size(), lastFailure);
+        return new Subscriptions.FeedInfo(
+                source.kind(), source.entity().type(), source.entity().id(), subscribers.size(), lastFailure);
     }
 }

@@ -63,7 +63,7 @@ public final class Subscriptions implements Extension {
      *
      * @param lastFailure why the latest poll failed; empty if it succeeded
      */
-    public record FeedInfo(Kind kind, EntityName entity, int subscribers, String lastFailure) {}
+    public record FeedInfo(Kind kind, String type, String id, int subscribers, String lastFailure) {}
 
     /**
      * Creates an empty registry.

@@ -1,5 +1,6 @@
 package dev.muster.sharding.threads;
 
+import java.lang.management.LockInfo;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
@@ -115,6 +116,13 @@ final class BlockingDetector {
         }
         ThreadInfo info = threadBean.getThreadInfo(idOf(thread)); // Without a stack trace, this needs no safepoint.
         return info != null && info.isInNative();
+    }
+
+    /** Returns whether a thread is waiting for a monitor of this module, which is never held while user code runs. */
+    boolean isWaitingForOwnLock(ThreadProgress thread) {
+        ThreadInfo info = threadBean.getThreadInfo(idOf(thread.thread));
+        LockInfo lock = info == null || info.getThreadState() != Thread.State.BLOCKED ? null : info.getLockInfo();
+        return lock != null && lock.getClassName().startsWith("dev.muster.sharding.");
     }
 
     private long cpuNanos(Thread thread) {
