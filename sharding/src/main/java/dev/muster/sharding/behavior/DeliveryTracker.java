@@ -23,6 +23,7 @@ import dev.muster.sharding.delivery.StoredReply;
 import dev.muster.sharding.delivery.WakeupSchedule;
 import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.request.KeyRefusal;
 import dev.muster.sharding.request.OutboxMessageKey;
 import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.RequestDelivery;
@@ -126,26 +127,20 @@ public final class DeliveryTracker {
     private boolean tryAnswerWithoutHandler(
             IdempotencyKey key, RequestDelivery delivery, Object request, long nowMillis) {
         StoredReply storedReply = deliveryState == null ? null : deliveryState.findStoredReply(key);
-        if (storedReply != null && protocol.isSameRequest(storedReply.requestName(), request.getClass())) {
-            delivery.replyTo().replyEncoded(storedReply.answer());
-        } else if (storedReply != null) {
-            reject(
-                    delivery,
-                    ReplyStatus.REJECTED,
-                    "has already used the idempotency key [" + key.text() + "] for another request: "
-                            + storedReply.requestName());
-        } else if (key.firstTriedMillis() > nowMillis + MAX_CLOCK_SKEW.toMillis()) {
-            reject(
-                    delivery,
-                    ReplyStatus.REJECTED,
-                    "received the idempotency key [" + key.text()
-                            + "] with a timestamp in the future: the clocks of the nodes differ by more than a minute");
+        if (storedReply != null) {
+            delivery.replyTo().replyEncoded(answerDuplicate(storedReply, key, delivery, request));
         } else if (deliveryState != null && deliveryState.mayHaveEvictedReply(key)) {
-            reject(
-                    delivery,
-                    ReplyStatus.FORGOTTEN,
-                    "has discarded replies that are newer than the first attempt with the idempotency key ["
-                            + key.text() + "], so it is not known whether this request has run");
+            // This check precedes the next one, whose rejection would imply that the request has never run.
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.FORGOTTEN,
+                            delivery.label()
+                                    + " has discarded replies that are newer than the first attempt with the idempotency key ["
+                                    + key.text() + "], so it is not known whether this request has run");
+        } else if (key.firstTriedMillis() > nowMillis + MAX_CLOCK_SKEW.toMillis()) {
+            String text = delivery.label() + " received the idempotency key [" + key.text()
+                    + "] with a timestamp in the future: the clocks of the nodes differ by more than a minute";
+            delivery.replyTo().replyEncoded(KeyRefusal.FROM_THE_FUTURE.toReply(text));
         } else {
             currentInput = new IdempotentRequest(key, request.getClass());
             return false;
@@ -153,8 +148,15 @@ public final class DeliveryTracker {
         return true;
     }
 
-    private static void reject(RequestDelivery delivery, ReplyStatus status, String reason) {
-        delivery.replyTo().fail(status, delivery.label() + " " + reason);
+    /** Returns the stored reply, or a rejection if it belongs to another request. */
+    private EncodedReply answerDuplicate(
+            StoredReply stored, IdempotencyKey key, RequestDelivery delivery, Object request) {
+        boolean isSameClass = protocol.isSameRequest(stored.requestName(), request.getClass());
+        if (isSameClass && !key.hasOtherContentThan(stored.key())) {
+            return stored.answer();
+        }
+        return KeyRefusal.REUSED.toReply(delivery.label() + " has already used the idempotency key [" + key.text()
+                + "] for another request: " + stored.requestName() + (isSameClass ? " with different content" : ""));
     }
 
     /** Makes a due reminder the current input, so that the next write removes or reschedules it. */

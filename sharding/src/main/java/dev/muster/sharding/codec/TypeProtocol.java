@@ -201,6 +201,12 @@ public final class TypeProtocol {
         return DurableEntity.class.isAssignableFrom(entityClass) || Workflow.class.isAssignableFrom(entityClass);
     }
 
+    /** Encodes a request so that equal requests have equal bytes. See {@link CanonicalEncoding}. */
+    public EncodedValue encodeRequestCanonically(Object request) {
+        RequestTypes.RequestType type = requests.getByClass(request.getClass());
+        return new EncodedValue(type.name(), CanonicalEncoding.encode(type.request(), request));
+    }
+
     public EncodedValue encodeRequest(Object request) {
         RequestType requestType = requests.getByClass(request.getClass());
         return new EncodedValue(requestType.name(), requestType.request().encode(request));

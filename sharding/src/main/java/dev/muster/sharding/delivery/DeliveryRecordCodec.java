@@ -3,6 +3,7 @@ package dev.muster.sharding.delivery;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.delivery.DeliveryEntry.EvictionWatermark;
 import dev.muster.sharding.delivery.DeliveryEntry.Generation;
 import dev.muster.sharding.delivery.DeliveryEntry.HandledMessage;
@@ -11,7 +12,11 @@ import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.delivery.DeliveryEntry.ReminderRemoved;
 import dev.muster.sharding.delivery.DeliveryEntry.SenderEvicted;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.ReplyStatus;
+import dev.muster.sharding.request.RequestFingerprint;
 import dev.muster.sharding.request.WireFields;
+import java.util.Base64;
 import java.util.List;
 
 /**
@@ -43,7 +48,7 @@ public final class DeliveryRecordCodec {
         for (StoredReply storedReply : deliveryRecord.replies()) {
             WireFields.write(storedReply.key(), out);
             out.writeString(storedReply.requestName()).writeZigzag(storedReply.repliedAtMillis());
-            WireFields.write(storedReply.answer(), out);
+            WireFields.write(embedFingerprint(storedReply), out);
         }
     }
 
@@ -55,8 +60,52 @@ public final class DeliveryRecordCodec {
     }
 
     private static StoredReply readStoredReply(FrameReader in) {
+        return extractFingerprint(new StoredReply(
+                WireFields.readIdempotencyKey(in), WireFields.readName(in), in.readZigzag(), WireFields.readReply(in)));
+    }
+
+    /**
+     * Puts the key's fingerprint into the field that the reply does not use: the text of a success, or the value of a
+     * rejection. Earlier releases ignore that field, and preserve it when they store the reply again.
+     */
+    private static EncodedReply embedFingerprint(StoredReply storedReply) {
+        RequestFingerprint fingerprint = storedReply.key().fingerprint();
+        EncodedReply answer = storedReply.answer();
+        if (fingerprint == null) {
+            return answer;
+        }
+        return answer.status() == ReplyStatus.SUCCESS
+                ? new EncodedReply(
+                        answer.status(), Base64.getEncoder().encodeToString(fingerprint.toBytes()), answer.value())
+                : new EncodedReply(answer.status(), answer.text(), new Cbor(fingerprint.toBytes()));
+    }
+
+    /** Reverses {@link #embedFingerprint}. A field that holds anything else is left as it is. */
+    private static StoredReply extractFingerprint(StoredReply stored) {
+        EncodedReply answer = stored.answer();
+        boolean isSuccess = answer.status() == ReplyStatus.SUCCESS;
+        if (isSuccess && answer.text().isEmpty()) {
+            return stored;
+        }
+        RequestFingerprint fingerprint;
+        try {
+            fingerprint = RequestFingerprint.fromBytes(
+                    isSuccess
+                            ? Base64.getDecoder().decode(answer.text())
+                            : answer.value().bytes());
+        } catch (IllegalArgumentException notBase64) {
+            return stored;
+        }
+        if (fingerprint == null) {
+            return stored;
+        }
         return new StoredReply(
-                WireFields.readIdempotencyKey(in), WireFields.readName(in), in.readZigzag(), WireFields.readReply(in));
+                stored.key().withFingerprint(fingerprint),
+                stored.requestName(),
+                stored.repliedAtMillis(),
+                isSuccess
+                        ? EncodedReply.success(answer.value())
+                        : EncodedReply.failure(answer.status(), answer.text()));
     }
 
     public static void writeWithEntries(DeliveryRecord deliveryRecord, FrameWriter out) {

@@ -27,6 +27,16 @@ public final class EntityTypeObserver {
         return startSenderActivity(Kind.ASK, entityId, requestClass, nextSampleWeight(askSampler));
     }
 
+    /** Starts observing an ask whose span is a child of {@code parent}. It has no span if that is null. */
+    public @Nullable ObservedActivity startAsk(String entityId, Class<?> requestClass, Tracer.@Nullable Parent parent) {
+        int weight = nextSampleWeight(askSampler);
+        if (weight == 0 && parent == null) {
+            return null;
+        }
+        EntityStep step = new EntityStep(Kind.ASK, entityType, entityId, requestClass.getSimpleName());
+        return new ObservedActivity(observers, step, weight, () -> parent == null ? null : parent.startChild(step));
+    }
+
     /**
      * Records a span for a one-way message that the current thread sends, and returns the trace context to attach to
      * the message.

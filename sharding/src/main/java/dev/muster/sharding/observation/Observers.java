@@ -70,6 +70,23 @@ public final class Observers implements Extension {
         }
     }
 
+    /**
+     * Returns the parent for the spans of a request from outside the cluster, or null if it is not traced. Call this on
+     * the thread that received the request. Malformed headers are ignored. See {@link Tracer#captureParent}.
+     */
+    public Tracer.@Nullable Parent captureParent(@Nullable String traceparent, @Nullable String tracestate) {
+        Tracer currentTracer = tracer;
+        if (currentTracer == null) {
+            return null;
+        }
+        try {
+            return currentTracer.captureParent(TraceContext.fromCallerHeaders(traceparent, tracestate));
+        } catch (RuntimeException e) {
+            onObserverFailure(e);
+            return null;
+        }
+    }
+
     /** Adapts the sampling rates of all entity types to the recent load. Called periodically. */
     public synchronized void tick(long nowNanos) {
         long elapsedNanos = nowNanos - lastTickNanos;

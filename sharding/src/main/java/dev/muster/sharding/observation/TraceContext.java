@@ -1,5 +1,7 @@
 package dev.muster.sharding.observation;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +16,24 @@ public final class TraceContext {
     /** Leaves room for the 512 characters of {@code tracestate} that the standard asks implementations to propagate. */
     public static final int MAX_LENGTH = 600;
 
+    /** W3C Trace Context, section 3.2: version, trace id, parent id, flags, and the fields of later versions. */
+    private static final Pattern TRACEPARENT =
+            Pattern.compile("(?!ff)([0-9a-f]{2})(-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-)([0-9a-f]{2})(-.*)?");
+
     private TraceContext() {}
+
+    /**
+     * Like {@link #fromHeaders}, for headers from outside the cluster. Returns {@link #NONE} if {@code traceparent} is
+     * malformed or its trace is not sampled.
+     */
+    static String fromCallerHeaders(@Nullable String parent, @Nullable String state) {
+        Matcher fields = parent == null ? null : TRACEPARENT.matcher(parent);
+        if (fields == null || !fields.matches() || (fields.group(1).equals("00") && fields.group(4) != null)) {
+            return NONE;
+        }
+        boolean isSampled = (Integer.parseInt(fields.group(3), 16) & 1) == 1;
+        return isSampled ? fromHeaders("00" + fields.group(2) + "01", state) : NONE;
+    }
 
     /**
      * Combines the two headers. A {@code tracestate} that is too long or not printable ASCII is omitted, and such a

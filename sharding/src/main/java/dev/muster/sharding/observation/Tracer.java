@@ -19,6 +19,21 @@ public interface Tracer {
      */
     Span startSpanFromContext(EntityStep step, String traceContext);
 
+    /**
+     * Returns the parent for the spans of a request from outside the cluster: the current thread's span if it has one,
+     * and otherwise the caller's span. Returns null if there is neither, or if the trace is not sampled.
+     *
+     * @param callerContext the caller's valid and sampled {@link TraceContext}, or {@link TraceContext#NONE}
+     */
+    default @Nullable Parent captureParent(String callerContext) {
+        return null;
+    }
+
+    /** A span whose children can be started on any thread. */
+    interface Parent {
+        Span startChild(EntityStep step);
+    }
+
     /** The span of one step in a trace. */
     interface Span {
         /**

@@ -1,14 +1,17 @@
 package dev.muster.sharding.request;
 
 import dev.muster.membership.wire.Unicode;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The caller's key for a request that must be executed at most once, however often it is sent.
  *
  * @param text the key, of 1 to 200 characters
  * @param firstTriedMillis the time of the first attempt, by the caller's clock
+ * @param fingerprint identifies the request's content, or null if the content is not to be compared
  */
-public record IdempotencyKey(String text, long firstTriedMillis) implements DeliveryKey {
+public record IdempotencyKey(
+        String text, long firstTriedMillis, @Nullable RequestFingerprint fingerprint) implements DeliveryKey {
     public static final int MAX_LENGTH = 200;
 
     public IdempotencyKey {
@@ -17,5 +20,19 @@ public record IdempotencyKey(String text, long firstTriedMillis) implements Deli
                     + " characters, was [" + Unicode.abbreviate(text, MAX_LENGTH) + "]");
         }
         Unicode.requireWellFormed("the key of a request", text);
+    }
+
+    /** Creates a key without a fingerprint. */
+    public IdempotencyKey(String text, long firstTriedMillis) {
+        this(text, firstTriedMillis, null);
+    }
+
+    public IdempotencyKey withFingerprint(@Nullable RequestFingerprint newFingerprint) {
+        return new IdempotencyKey(text, firstTriedMillis, newFingerprint);
+    }
+
+    /** Returns whether both keys have a fingerprint, and the fingerprints show that the requests differ. */
+    public boolean hasOtherContentThan(IdempotencyKey other) {
+        return fingerprint != null && other.fingerprint != null && fingerprint.conflictsWith(other.fingerprint);
     }
 }

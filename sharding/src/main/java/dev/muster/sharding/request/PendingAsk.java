@@ -13,6 +13,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,10 +66,26 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
             long startNanos, Duration timeout, @Nullable ObservedActivity activity) {}
 
     /**
-     * The latest reason why the owner could not execute the request yet, the number of rejections, and whether the
-     * request has been resent since.
+     * The latest reason why the owner could not execute the request yet, the number of rejections, and what followed.
+     * The resend and the deadline can coincide. Only one of them may take effect, or the caller would get "nothing was
+     * done" for a request that is on its way.
      */
-    private record Rejection(String text, int count, boolean isResent) {}
+    private record Rejection(String text, int count, AtomicReference<Sequel> sequel) {
+        Rejection(String text, int count) {
+            this(text, count, new AtomicReference<>(Sequel.UNDECIDED));
+        }
+
+        /** Chooses what follows, unless that is already decided. Returns whether {@code wanted} follows. */
+        boolean decide(Sequel wanted) {
+            return sequel.compareAndSet(Sequel.UNDECIDED, wanted) || sequel.get() == wanted;
+        }
+    }
+
+    private enum Sequel {
+        UNDECIDED,
+        RESENT,
+        EXPIRED
+    }
 
     @Override
     public R get() throws InterruptedException, ExecutionException {
@@ -257,10 +274,10 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     public void fail(ReplyStatus status, String text) {
         Rejection last = rejection;
         if (status == ReplyStatus.NOT_YET) {
-            retryLater(new Rejection(text, last == null ? 1 : last.count() + 1, false));
+            retryLater(new Rejection(text, last == null ? 1 : last.count() + 1));
         } else if (status == ReplyStatus.NOT_OWNER
                 && last != null) { // The shard is moving, possibly to an upgraded node.
-            retryLater(new Rejection(last.text(), last.count() + 1, false));
+            retryLater(new Rejection(last.text(), last.count() + 1));
         } else {
             fail(status.toException(text));
         }
@@ -286,8 +303,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     void resend() {
         RequestDelivery toResend = delivery;
         Rejection last = rejection;
-        if (toResend != null && last != null && !isDone()) {
-            rejection = new Rejection(last.text(), last.count(), true);
+        if (toResend != null && last != null && !isDone() && last.decide(Sequel.RESENT)) {
             target.resend(toResend);
         }
     }
@@ -304,14 +320,22 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
             return false;
         }
         Rejection last = rejection;
-        return fail(last == null || last.isResent() ? target.timeoutException(this) : retriesExhaustedException(last));
+        return fail(
+                last != null && last.decide(Sequel.EXPIRED)
+                        ? retriesExhaustedException(last)
+                        : target.timeoutException(this));
     }
 
     /** Completes the ask with an encoded reply, which may come from this node or another. */
     @Override
     public void replyEncoded(EncodedReply answer) {
         if (answer.status() != ReplyStatus.SUCCESS) {
-            fail(answer.status(), answer.text());
+            EntityException refusal = KeyRefusal.toException(answer);
+            if (refusal == null) {
+                fail(answer.status(), answer.text());
+            } else {
+                fail(refusal);
+            }
             return;
         }
         recordReplySize(answer.value().size());

@@ -87,6 +87,7 @@ public final class WireFields {
         return new EncodedReply(readStatus(in), readText(in), readCbor(in));
     }
 
+    /** Writes a key without its fingerprint, which each format keeps where earlier releases ignore it. */
     public static void write(IdempotencyKey key, FrameWriter out) {
         out.writeString(key.text()).writeZigzag(key.firstTriedMillis());
     }

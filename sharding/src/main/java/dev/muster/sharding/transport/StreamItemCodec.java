@@ -14,6 +14,7 @@ import dev.muster.sharding.request.IdempotencyKey;
 import dev.muster.sharding.request.OutboxMessageKey;
 import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.request.RequestFingerprint;
 import dev.muster.sharding.request.SettlementQueryKey;
 import dev.muster.sharding.request.WatchKey;
 import dev.muster.sharding.request.WireFields;
@@ -43,6 +44,7 @@ public final class StreamItemCodec {
 
     private static final int POLL = 9;
     private static final int MAX_KIND = 127;
+    private static final int MAX_FINGERPRINT_BYTES = 1024;
 
     /** The maximum size of a chunked message: the largest value plus room for the names and headers. */
     private static final int MAX_MESSAGE_BYTES = WireCodec.MAX_VALUE_BYTES + (64 << 10);
@@ -114,13 +116,20 @@ public final class StreamItemCodec {
         return new Cbor(out.toBytes());
     }
 
-    /** Writes the trace and, for an ask, the remaining timeout. Earlier releases skip the fields they do not know. */
+    /**
+     * Writes the trace and, for an ask, the remaining timeout and the key's fingerprint. Earlier releases skip the
+     * fields they do not know.
+     */
     private static void writeOptionalFields(RequestDelivery delivery, FrameWriter out) {
         long remainingMillis = delivery.replyTo().remainingMillis();
         if (remainingMillis < 0) {
             writeTrace(delivery, out);
         } else {
             out.writeString(delivery.trace()).writeVarint(remainingMillis);
+            RequestFingerprint fingerprint = delivery.key() instanceof IdempotencyKey key ? key.fingerprint() : null;
+            if (fingerprint != null) {
+                out.writeBytes(fingerprint.toBytes());
+            }
         }
     }
 
@@ -253,6 +262,9 @@ public final class StreamItemCodec {
         DeliveryKey key = readKey(kind, in);
         String trace = readTrace(in, end);
         long timeoutMillis = in.hasMoreInSection(end) ? in.readVarintAtMost(Integer.MAX_VALUE) : -1;
+        if (key instanceof IdempotencyKey idempotencyKey && in.hasMoreInSection(end)) {
+            key = idempotencyKey.withFingerprint(RequestFingerprint.fromBytes(in.readBytes(MAX_FINGERPRINT_BYTES)));
+        }
         in.endSection(end);
         RequestDelivery delivery = new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, trace);
         handler.onRequest(shard, epoch, delivery, correlationId, timeoutMillis);

@@ -18,10 +18,12 @@ import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.request.AskRegistry;
 import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.request.KeyRefusal;
 import dev.muster.sharding.request.PendingAsk;
 import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
+import dev.muster.sharding.request.RequestFingerprint;
 import dev.muster.sharding.transport.OutboundStream;
 import dev.muster.sharding.transport.OutboundStreams;
 import dev.muster.sharding.transport.StreamItem;
@@ -186,6 +188,25 @@ class StreamsTest {
         left.streamsTo(right).offer(1, 1, refused);
 
         await(() -> left.sentAgain.contains(refused));
+    }
+
+    @Test
+    void a_fingerprint_reaches_the_owner_and_its_refusal_reaches_the_caller() {
+        RequestFingerprint.Hash hash = new RequestFingerprint.Hash(1, 2);
+        IdempotencyKey key = new IdempotencyKey("order-1", 17, new RequestFingerprint(hash, hash));
+        right.takes(Taking.each((by, delivery) ->
+                delivery.replyTo().replyEncoded(KeyRefusal.REUSED.toReply(String.valueOf(delivery.key())))));
+        PendingAsk<Long> ask = left.ask("c1", LONG);
+        RequestDelivery plain = asking(ask, 1);
+
+        left.streamsTo(right).offer(1, 1, new RequestDelivery(plain.entityType(), "c1", plain.request(), ask, key));
+
+        assertThat(ask)
+                .failsWithin(1, TimeUnit.MINUTES)
+                .withThrowableThat()
+                .havingCause()
+                .withMessage(key.toString())
+                .matches(failure -> KeyRefusal.of(failure) == KeyRefusal.REUSED);
     }
 
     @Test

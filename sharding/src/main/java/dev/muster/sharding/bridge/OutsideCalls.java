@@ -1,0 +1,84 @@
+package dev.muster.sharding.bridge;
+
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.observation.Tracer;
+import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.request.KeyRefusal;
+import dev.muster.sharding.request.OutsideTarget;
+import dev.muster.sharding.request.RequestFingerprint;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the requests of callers outside the cluster. Unlike {@link EntityRef}, it has the entity compare the content of
+ * requests that have the same key, and it takes the parent of the ask's span as an argument.
+ */
+public final class OutsideCalls {
+    private OutsideCalls() {}
+
+    /**
+     * A request as the caller sent it.
+     *
+     * @param name the request's wire name, with its version from version 2 on
+     * @param json the body, which has been validated
+     */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared, and a copy of each body would be wasted.
+    public record Sent(String name, byte[] json) {}
+
+    /** Like {@link EntityRef#ask(Request, Duration)}. The ask has a span only if {@code parent} is not null. */
+    public static <E extends Entity<E>, R> CompletionStage<R> ask(
+            EntityRef<E> entity, Request<E, R> request, Duration timeout, Tracer.@Nullable Parent parent) {
+        return targetOf(entity).askFromOutside(request, timeout, null, parent);
+    }
+
+    /**
+     * Like {@link EntityRef#once(String, Instant)}, and shares its keys. If the key was used here for other content, the
+     * stage fails with an exception for which {@link #isKeyReused} is true.
+     *
+     * @param request the request that {@code sent} was decoded and upcast to
+     */
+    public static <E extends Entity<E>, R> CompletionStage<R> askOnce(
+            EntityRef<E> entity,
+            Request<E, R> request,
+            Sent sent,
+            Key key,
+            Duration timeout,
+            Tracer.@Nullable Parent parent) {
+        OutsideTarget<E> target = targetOf(entity);
+        RequestFingerprint fingerprint;
+        try {
+            fingerprint = RequestHasher.fingerprint(target.protocol(), sent.name(), sent.json(), request);
+        } catch (UnserializableMessage unserializable) {
+            return CompletableFuture.failedFuture(unserializable);
+        }
+        return target.askFromOutside(
+                request,
+                timeout,
+                new IdempotencyKey(key.text(), key.firstTried().toEpochMilli(), fingerprint),
+                parent);
+    }
+
+    /** An idempotency key and the time of the first attempt with it. */
+    public record Key(String text, Instant firstTried) {}
+
+    /** Returns whether the entity rejected a request because its key belongs to another request. */
+    public static boolean isKeyReused(Throwable failure) {
+        return KeyRefusal.of(failure) == KeyRefusal.REUSED;
+    }
+
+    /** Returns whether the entity rejected a request because the time of its first attempt is in the future. */
+    public static boolean isKeyFromTheFuture(Throwable failure) {
+        return KeyRefusal.of(failure) == KeyRefusal.FROM_THE_FUTURE;
+    }
+
+    @SuppressWarnings("unchecked") // A reference and its target have the same entity class.
+    private static <E extends Entity<E>> OutsideTarget<E> targetOf(EntityRef<E> entity) {
+        return (OutsideTarget<E>) entity;
+    }
+}

@@ -1,0 +1,22 @@
+package dev.muster.sharding.request;
+
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.observation.Tracer;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** An entity as the target of requests from outside the cluster. Thread safe. */
+public interface OutsideTarget<E extends Entity<E>> {
+    TypeProtocol protocol();
+
+    /**
+     * Sends a request as {@code ask} does, or as {@code once} does if there is a key.
+     *
+     * @param parent the parent of the ask's span, or null for no span, whatever the current thread's span is
+     */
+    <R> CompletionStage<R> askFromOutside(
+            Request<E, R> request, Duration timeout, @Nullable IdempotencyKey key, Tracer.@Nullable Parent parent);
+}
