@@ -1,8 +1,11 @@
 package dev.muster.sharding.request;
 
 import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.observation.ObservedActivity;
 import dev.muster.sharding.threads.Platform;
@@ -82,19 +85,41 @@ public final class RetryingAsk<R> {
             return;
         }
         failureCount++;
-        lastAmbiguousFailure =
-                failure instanceof AskTimeout || failure instanceof WriteFailed ? failure : lastAmbiguousFailure;
+        lastAmbiguousFailure = isAmbiguous(failure) ? failure : lastAmbiguousFailure;
         long delayNanos = AskBackoff.delayNanos(
                 failureCount,
                 deadlineNanos - asks.platform().nanoTime(),
                 asks.platform().random().nextDouble());
-        if (!isRetryable(failure)) {
-            result.completeExceptionally(failure);
-        } else if (delayNanos == AskBackoff.NO_RETRY) {
-            result.completeExceptionally(lastAmbiguousFailure == null ? failure : lastAmbiguousFailure);
+        if (!isRetryable(failure) || delayNanos == AskBackoff.NO_RETRY) {
+            giveUp(failure);
         } else {
-            asks.schedule(delayNanos, this::startAttempt, () -> result.completeExceptionally(failure));
+            asks.schedule(delayNanos, this::startAttempt, () -> giveUp(failure));
         }
+    }
+
+    /** Fails the ask. A failure that describes only the last attempt must not hide that an earlier one may have run. */
+    private void giveUp(Throwable lastFailure) {
+        Throwable ambiguous = lastAmbiguousFailure;
+        if (ambiguous == null || isAmbiguous(lastFailure) || coversEarlierAttempts(lastFailure)) {
+            result.completeExceptionally(lastFailure);
+        } else {
+            ambiguous.addSuppressed(lastFailure);
+            result.completeExceptionally(ambiguous);
+        }
+    }
+
+    private static boolean isAmbiguous(Throwable failure) {
+        return failure instanceof AskTimeout || failure instanceof WriteFailed;
+    }
+
+    /**
+     * Returns whether the entity has answered for the key, and not only for one attempt. A key from the future is
+     * refused without a stored reply, so an earlier attempt that arrives late could still run.
+     */
+    private static boolean coversEarlierAttempts(Throwable failure) {
+        return (failure instanceof RequestRejected && KeyRefusal.of(failure) != KeyRefusal.FROM_THE_FUTURE)
+                || failure instanceof RequestForgotten
+                || failure instanceof EntityFailed;
     }
 
     private static boolean isRetryable(Throwable failure) {
