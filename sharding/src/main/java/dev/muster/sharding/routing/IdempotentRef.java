@@ -8,6 +8,7 @@ import dev.muster.sharding.request.IdempotencyKey;
 import dev.muster.sharding.request.RetryingAsk;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /** Asks an entity with an idempotency key, and retries transient failures. Thread safe. */
 record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway gateway, IdempotencyKey key)
@@ -28,7 +29,10 @@ record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway ga
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
-        ObservedActivity activity = gateway.observer().startAsk(entity.id(), request.getClass());
+        return ask(request, timeout, gateway.observer().startAsk(entity.id(), request.getClass()));
+    }
+
+    <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout, @Nullable ObservedActivity activity) {
         String trace = ObservedActivity.traceContextOf(activity);
         return new RetryingAsk<R>(
                         gateway.asks(),

@@ -17,9 +17,11 @@ import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.entity.Activation;
 import dev.muster.sharding.observation.ObservedActivity;
+import dev.muster.sharding.observation.Tracer;
 import dev.muster.sharding.request.DeliveryKey;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.request.OutsideTarget;
 import dev.muster.sharding.request.PendingAsk;
 import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.request.WatchKey;
@@ -33,7 +35,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** An {@link EntityRef} that sends requests through the {@link ShardRouter} of the entity's shard. Thread safe. */
-public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, OutboxTarget, PollTarget {
+public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, OutboxTarget, PollTarget, OutsideTarget<E> {
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
 
     private final EntityGateway gateway;
@@ -80,6 +82,17 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         requireValidTimeout(timeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass());
         return ask(request, timeout, null, ObservedActivity.traceContextOf(activity), activity);
+    }
+
+    @Override
+    public <R> CompletionStage<R> askFromOutside(
+            Request<E, R> request, Duration timeout, @Nullable IdempotencyKey key, Tracer.@Nullable Parent parent) {
+        requireValidTimeout(timeout);
+        IdempotentRef<E> once = key == null ? null : new IdempotentRef<>(this, gateway, key);
+        ObservedActivity activity = gateway.observer().startAsk(id, request.getClass(), parent);
+        return once == null
+                ? ask(request, timeout, null, ObservedActivity.traceContextOf(activity), activity)
+                : once.ask(request, timeout, activity);
     }
 
     @Override
