@@ -15,6 +15,8 @@ import dev.muster.membership.NodeId;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.Slices;
+import dev.muster.runtime.api.Api;
+import dev.muster.runtime.api.ApiHandler;
 import dev.muster.runtime.config.NodeConfig;
 import dev.muster.runtime.consumer.ConsumerDefinition;
 import dev.muster.runtime.consumer.EventConsumer;
@@ -391,6 +393,14 @@ public final class Node implements AutoCloseable {
         return components.pages().getOrCreateEmbeddedPages(this);
     }
 
+    /**
+     * Returns the node's HTTP API in a form that the application's own web server can serve, or an empty value if the node
+     * was built without {@link Builder#api(Consumer)}.
+     */
+    public Optional<ApiHandler> apiHandler() {
+        return components.api().handler();
+    }
+
     /** Returns the current values of the node's metrics, the same ones that {@code /metrics} exposes. */
     public List<Metric> metrics() {
         return NodeMetrics.read(components);
@@ -645,6 +655,27 @@ public final class Node implements AutoCloseable {
          */
         public Builder web(int port) {
             return set("muster.web-port", port);
+        }
+
+        /**
+         * Declares an HTTP API through which callers outside the cluster send requests to entities. It is served by the Spring
+         * Boot starter, through {@link Node#apiHandler}, or on {@code muster.api.port} if that is set. Several calls add up.
+         *
+         * @param declarations exposes requests and sets the access rules; called on the starting thread
+         */
+        public Builder api(Consumer<Api> declarations) {
+            this.declarations = this.declarations.withApi(Objects.requireNonNull(declarations, "declarations"));
+            return this;
+        }
+
+        /**
+         * Declares an HTTP API as {@link #api(Consumer)} does, and serves it on a port of its own. The server listens on
+         * {@code muster.api.host}, which is the loopback address by default.
+         *
+         * @param port the port to listen on, or 0 to pick a free one; also set by {@code muster.api.port}
+         */
+        public Builder api(int port, Consumer<Api> declarations) {
+            return api(declarations).set("muster.api.port", port);
         }
 
         /**

@@ -33,5 +33,6 @@ public record NodeComponents(
         TimelineRecorder recorder,
         Readiness readiness,
         NodePages pages,
+        NodeApi api,
         NodeShutdown shutdown,
         CompletableFuture<Duration> startDuration) {}

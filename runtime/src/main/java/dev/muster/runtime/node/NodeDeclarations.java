@@ -2,6 +2,7 @@ package dev.muster.runtime.node;
 
 import dev.muster.runtime.Node;
 import dev.muster.runtime.TlsSettings;
+import dev.muster.runtime.api.Api;
 import dev.muster.runtime.consumer.ConsumerDefinition;
 import dev.muster.runtime.web.Routes;
 import dev.muster.sharding.EntityType;
@@ -12,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param consumers the event consumers, whose names are unique
  * @param hasCoordination whether the node serves locks, leaders and cells
  * @param routes adds the application's HTTP routes
+ * @param apis declare the HTTP API, in order; empty if the node has none
  */
 public record NodeDeclarations(
         Map<String, Object> settings,
@@ -34,37 +37,41 @@ public record NodeDeclarations(
         List<EntityType<?>> entityTypes,
         List<ConsumerDefinition<?>> consumers,
         boolean hasCoordination,
-        BiConsumer<Node, Routes> routes) {
+        BiConsumer<Node, Routes> routes,
+        List<Consumer<Api>> apis) {
 
     public NodeDeclarations {
         // Map.copyOf would lose the order and reject null values.
         settings = Collections.unmodifiableMap(new LinkedHashMap<>(settings));
         entityTypes = List.copyOf(entityTypes);
         consumers = List.copyOf(consumers);
+        apis = List.copyOf(apis);
     }
 
     public static NodeDeclarations empty() {
-        return new NodeDeclarations(Map.of(), null, null, List.of(), List.of(), false, (node, routes) -> {});
+        return new NodeDeclarations(Map.of(), null, null, List.of(), List.of(), false, (node, routes) -> {}, List.of());
     }
 
     /** Adds settings, replacing earlier values of the same keys. */
     public NodeDeclarations withSettings(Map<String, ?> added) {
         Map<String, Object> merged = new LinkedHashMap<>(settings);
         merged.putAll(added);
-        return new NodeDeclarations(merged, tls, dataSource, entityTypes, consumers, hasCoordination, routes);
+        return new NodeDeclarations(merged, tls, dataSource, entityTypes, consumers, hasCoordination, routes, apis);
     }
 
     public NodeDeclarations withTls(TlsSettings newTls) {
-        return new NodeDeclarations(settings, newTls, dataSource, entityTypes, consumers, hasCoordination, routes);
+        return new NodeDeclarations(
+                settings, newTls, dataSource, entityTypes, consumers, hasCoordination, routes, apis);
     }
 
     public NodeDeclarations withDataSource(@Nullable DataSource newDataSource) {
-        return new NodeDeclarations(settings, tls, newDataSource, entityTypes, consumers, hasCoordination, routes);
+        return new NodeDeclarations(
+                settings, tls, newDataSource, entityTypes, consumers, hasCoordination, routes, apis);
     }
 
     public NodeDeclarations withEntityType(EntityType<?> type) {
         return new NodeDeclarations(
-                settings, tls, dataSource, append(entityTypes, type), consumers, hasCoordination, routes);
+                settings, tls, dataSource, append(entityTypes, type), consumers, hasCoordination, routes, apis);
     }
 
     /**
@@ -77,11 +84,11 @@ public record NodeDeclarations(
             throw new IllegalArgumentException("there are two consumers with the name [" + consumer.name() + "]");
         }
         return new NodeDeclarations(
-                settings, tls, dataSource, entityTypes, append(consumers, consumer), hasCoordination, routes);
+                settings, tls, dataSource, entityTypes, append(consumers, consumer), hasCoordination, routes, apis);
     }
 
     public NodeDeclarations withCoordination() {
-        return new NodeDeclarations(settings, tls, dataSource, entityTypes, consumers, true, routes);
+        return new NodeDeclarations(settings, tls, dataSource, entityTypes, consumers, true, routes, apis);
     }
 
     public NodeDeclarations withTopics() {
@@ -91,7 +98,13 @@ public record NodeDeclarations(
     }
 
     public NodeDeclarations withRoutes(BiConsumer<Node, Routes> newRoutes) {
-        return new NodeDeclarations(settings, tls, dataSource, entityTypes, consumers, hasCoordination, newRoutes);
+        return new NodeDeclarations(
+                settings, tls, dataSource, entityTypes, consumers, hasCoordination, newRoutes, apis);
+    }
+
+    public NodeDeclarations withApi(Consumer<Api> api) {
+        return new NodeDeclarations(
+                settings, tls, dataSource, entityTypes, consumers, hasCoordination, routes, append(apis, api));
     }
 
     private static <T> List<T> append(List<T> list, T element) {

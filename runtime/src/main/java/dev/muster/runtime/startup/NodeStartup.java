@@ -14,6 +14,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.Profile;
 import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.api.ApiDefinition;
 import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.coordination.Coordination;
 import dev.muster.runtime.durable.JournalDurableLog;
@@ -22,6 +23,7 @@ import dev.muster.runtime.join.ClusterJoiner;
 import dev.muster.runtime.join.JoinDeadline;
 import dev.muster.runtime.join.SharedJournalVerifier;
 import dev.muster.runtime.node.MusterVersion;
+import dev.muster.runtime.node.NodeApi;
 import dev.muster.runtime.node.NodeComponents;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.node.NodePages;
@@ -146,23 +148,27 @@ public final class NodeStartup {
         return ContextClassLoaderFallback.callWithUsableLoader(() -> {
             StartupPlan uncheckedPlan = StartupPlan.create(
                     declarations.settings(), declarations.tls(), declarations.dataSource(), application.entityTypes());
+            NodeApi api = new NodeApi(
+                    ApiDefinition.create(declarations.apis(), uncheckedPlan.config(), uncheckedPlan.protocol()));
             long beginNanos = System.nanoTime();
             StartupPlan plan = uncheckedPlan.runPreflightChecks();
             JoinDeadline deadline = new JoinDeadline(plan.settings().network().joinTimeout());
-            return deadline.retryWhileDissolved(() -> attemptStart(plan, application, newNode, deadline, beginNanos));
+            return deadline.retryWhileDissolved(
+                    () -> attemptStart(plan, application, api, newNode, deadline, beginNanos));
         });
     }
 
     private static StartedNode attemptStart(
             StartupPlan plan,
             Application application,
+            NodeApi api,
             Function<NodeComponents, Node> newNode,
             JoinDeadline deadline,
             long beginNanos) {
         ResourceStack resources = new ResourceStack();
         LostWritesGuard lostWrites = new LostWritesGuard();
         try {
-            NodeStartup startup = new NodeStartup(plan, application, resources, lostWrites);
+            NodeStartup startup = new NodeStartup(plan, application, api, resources, lostWrites);
             NodeComponents components = startup.components;
             Node node = newNode.apply(components);
             startup.run(node, deadline);
@@ -185,7 +191,11 @@ public final class NodeStartup {
      * Opens every component except the web server. The order matters, because {@code resources} closes them in reverse.
      */
     private NodeStartup(
-            StartupPlan plan, Application application, ResourceStack resources, LostWritesGuard lostWrites) {
+            StartupPlan plan,
+            Application application,
+            NodeApi api,
+            ResourceStack resources,
+            LostWritesGuard lostWrites) {
         this.plan = plan;
         this.lostWrites = lostWrites;
         this.resources = resources;
@@ -240,6 +250,7 @@ public final class NodeStartup {
                 recorder,
                 new Readiness(),
                 pages,
+                api,
                 shutdown,
                 new CompletableFuture<>());
     }
@@ -274,7 +285,9 @@ public final class NodeStartup {
         ReadinessChecks.register(components, plan.needsJournal(), caughtUp);
         components.consumers().attach(node, components.sharding());
         startWebServer(node);
+        components.api().start(node, resources);
         joinCluster(deadline);
+        components.api().open();
         components.consumers().activateShares();
     }
 

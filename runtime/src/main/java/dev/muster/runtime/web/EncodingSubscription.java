@@ -1,11 +1,8 @@
 package dev.muster.runtime.web;
 
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
-import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Update;
-import dev.muster.sharding.bridge.ValueCodec;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Queue;
@@ -15,7 +12,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Turns the elements of one subscription into the messages that {@link ServerSentEvents} describes.
@@ -25,18 +21,13 @@ import org.slf4j.Logger;
  * on one thread at a time.
  */
 final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscription {
-    private static final Logger LOG = OneLineLogger.of(ServerSentEvents.class);
+
     private static final long MIN_RETRY_MILLIS = 500;
     private static final long MAX_RETRY_MILLIS = 3000;
     private static final int RETRY_FACTOR_AFTER_FAILURE = 30;
 
-    /** All subscribers on a node get the same objects, so each is encoded once. */
-    private static final WeakIdentityCache<ServerSentEvent> ENCODED = new WeakIdentityCache<>();
-
-    /** They also get the same exception, so each is logged once. */
-    private static final WeakIdentityCache<String> LOGGED = new WeakIdentityCache<>();
-
     private final Flow.Subscriber<? super ServerSentEvent> subscriber;
+    private final EventEncoding encoding;
     private final boolean startsWithGap;
 
     /** Holds at most the opening message or one element, and a failure. */
@@ -53,7 +44,9 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
     private volatile boolean isCanceled;
     private volatile boolean hasInvalidDemand;
 
-    EncodingSubscription(Flow.Subscriber<? super ServerSentEvent> subscriber, boolean startsWithGap) {
+    EncodingSubscription(
+            Flow.Subscriber<? super ServerSentEvent> subscriber, EventEncoding encoding, boolean startsWithGap) {
+        this.encoding = encoding;
         this.subscriber = Objects.requireNonNull(subscriber, "the subscriber must not be null");
         this.startsWithGap = startsWithGap;
     }
@@ -91,8 +84,9 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
         try {
             ready.add(
                     startsWithGap && element instanceof Update.Started<?> started
-                            ? encode(new Update.Gap<>(started.position(), Update.GapReason.UNKNOWN_POSITION))
-                            : ENCODED.get(element, EncodingSubscription::encode));
+                            ? encoding.encodeElement(
+                                    new Update.Gap<>(started.position(), Update.GapReason.UNKNOWN_POSITION))
+                            : encoding.encodeElement(element));
         } catch (Throwable thrown) { // Encoding calls the accessors of user classes.
             cancelUpstream();
             onError(thrown);
@@ -102,44 +96,17 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
         signal();
     }
 
-    private static ServerSentEvent encode(Object element) {
-        if (!(element instanceof Update<?> update)) {
-            return new ServerSentEvent(null, null, toJson(element), null);
-        }
-        String id = update.position().toString();
-        if (update instanceof Update.Item<?> item) {
-            return new ServerSentEvent(id, null, toJson(item.value()), null);
-        }
-        return update instanceof Update.Gap<?> gap
-                ? new ServerSentEvent(id, "gap", reasonJson(gap.reason().name()), null)
-                : new ServerSentEvent(id, "started", "{}", null);
-    }
-
-    private static String toJson(Object value) {
-        return Json.write(json -> ValueCodec.writeJson(json, value));
-    }
-
-    static String reasonJson(String reason) {
-        return "{\"reason\":\"" + reason + "\"}";
-    }
-
     @Override
     public void onError(Throwable failure) {
         if (!isUpstreamDone && !(failure instanceof NotOwner) && !(failure instanceof Overloaded)) {
-            String reason = LOGGED.get(failure, unused -> logAndClassify(failure));
+
             ready.add(new ServerSentEvent(
-                    null, "failed", reasonJson(reason), randomRetry().multipliedBy(RETRY_FACTOR_AFTER_FAILURE)));
+                    null,
+                    "failed",
+                    encoding.encodeFailure(failure),
+                    randomRetry().multipliedBy(RETRY_FACTOR_AFTER_FAILURE)));
         }
         onComplete();
-    }
-
-    private static String logAndClassify(Throwable failure) {
-        if (failure instanceof RequestRejected) {
-            LOG.info("Ended a stream of server-sent events because its query was rejected: [{}]", failure.getMessage());
-            return "REJECTED";
-        }
-        LOG.warn("Ended a stream of server-sent events because its source failed", failure);
-        return "ERROR";
     }
 
     @Override

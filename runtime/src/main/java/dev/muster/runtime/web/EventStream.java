@@ -35,7 +35,7 @@ public final class EventStream {
     static final String MEDIA_TYPE = "text/event-stream";
 
     private static final ServerSentEvent GAP =
-            new ServerSentEvent(null, "gap", EncodingSubscription.reasonJson("FELL_BEHIND"), null);
+            new ServerSentEvent(null, "gap", EventEncoding.reasonJson("FELL_BEHIND"), null);
 
     private static final Logger LOG = OneLineLogger.of(EventStream.class);
 

@@ -38,7 +38,14 @@ public final class ServerSentEvents {
     private final Flow.Publisher<?> source;
     private final @Nullable Feed<?> resumable;
 
+    private final EventEncoding encoding;
+
     private ServerSentEvents(Flow.Publisher<?> source, @Nullable Feed<?> resumable) {
+        this(source, resumable, EventEncoding.DEFAULT);
+    }
+
+    ServerSentEvents(Flow.Publisher<?> source, @Nullable Feed<?> resumable, EventEncoding encoding) {
+        this.encoding = encoding;
         this.source = Objects.requireNonNull(source, "the publisher must not be null");
         this.resumable = resumable;
     }
@@ -84,7 +91,7 @@ public final class ServerSentEvents {
         return encode(resumable.after(position), false);
     }
 
-    private static Flow.Publisher<ServerSentEvent> encode(Flow.Publisher<?> values, boolean startsWithGap) {
-        return subscriber -> new EncodingSubscription(subscriber, startsWithGap).start(values);
+    private Flow.Publisher<ServerSentEvent> encode(Flow.Publisher<?> values, boolean startsWithGap) {
+        return subscriber -> new EncodingSubscription(subscriber, encoding, startsWithGap).start(values);
     }
 }

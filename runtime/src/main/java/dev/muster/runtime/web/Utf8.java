@@ -9,7 +9,7 @@ import java.util.HexFormat;
  * UTF-8 in requests and responses. Decoding is strict: {@link java.net.URLDecoder} replaces every malformed byte with
  * U+FFFD, which would map different ids to the same entity.
  */
-final class Utf8 {
+public final class Utf8 {
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
     private Utf8() {}
@@ -34,7 +34,7 @@ final class Utf8 {
      * @param part names the part of the request in the error message
      * @throws IllegalArgumentException if an escape is incomplete or the escaped bytes are not UTF-8
      */
-    static String unescape(String raw, String part) {
+    public static String unescape(String raw, String part) {
         if (raw.indexOf('%') < 0) {
             return raw;
         }
@@ -56,7 +56,7 @@ final class Utf8 {
     }
 
     /** Returns the bytes as ASCII text, with a percent escape for each byte above 127. */
-    static String escapeNonAscii(byte[] bytes) {
+    public static String escapeNonAscii(byte[] bytes) {
         StringBuilder text = new StringBuilder(bytes.length);
         for (byte next : bytes) {
             if (next >= 0) {

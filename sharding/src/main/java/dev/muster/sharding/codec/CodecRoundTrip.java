@@ -25,7 +25,7 @@ public final class CodecRoundTrip {
         Class<?> type = request.getClass();
         TypeCodec codec =
                 new TypeCodec(RequestTypes.resolveRequestType(type, entityClass), WireNames.displayName(type));
-        return new EncodedValue(RequestTypes.wireName(type), codec.encode(request));
+        return new EncodedValue(WireNames.versionedNameOf(type), codec.encode(request));
     }
 
     /** Returns the request as an entity with the given protocol would receive it. */

@@ -8,6 +8,7 @@ import dev.muster.sharding.codec.UpcastRegistry.Downcast;
 import dev.muster.sharding.codec.UpcastRegistry.RequestUpcast;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -49,11 +50,6 @@ final class RequestTypes {
         requireAllHandled(entityClass, handled, upcast);
     }
 
-    /** Returns the name under which a request is sent and stored, including its version. */
-    static String wireName(Class<?> request) {
-        return VersionedCodec.versionedName(WireNames.nameOf(request), WireNames.versionOf(request));
-    }
-
     /** Validates and registers a request, and returns its protocol line. */
     String add(Class<?> request, SchemaDescriber describer) {
         JavaType type = resolveRequestType(request, entityClass);
@@ -66,7 +62,7 @@ final class RequestTypes {
         JavaType reply = resolveReplyType(type);
         String location = WireNames.displayName(request);
         RequestType requestType = new RequestType(
-                wireName(request),
+                WireNames.versionedNameOf(request),
                 request,
                 new TypeCodec(type, location),
                 new TypeCodec(reply, "the reply to " + location),
@@ -94,15 +90,15 @@ final class RequestTypes {
                     + upcast.current().getSimpleName() + ".class, ...)");
         }
         TypeCodec codec = new TypeCodec(WireCodec.typeFactory().constructType(legacy), location);
-        RequestType requestType =
-                new RequestType(wireName(legacy), current.type(), codec, current.reply(), upcast.function());
+        RequestType requestType = new RequestType(
+                WireNames.versionedNameOf(legacy), current.type(), codec, current.reply(), upcast.function());
         register(requestType);
         return entityName + " earlier request " + describe(requestType, location, describer);
     }
 
     /** Validates and registers a downcast to a legacy version that has already been {@linkplain #addLegacy added}. */
     void addDowncast(Class<?> current, Downcast downcast) {
-        RequestType legacy = byName.get(wireName(downcast.legacy()));
+        RequestType legacy = byName.get(WireNames.versionedNameOf(downcast.legacy()));
         if (legacy == null
                 || legacy.type() != current
                 || legacy.request().type().getRawClass() != downcast.legacy()) {
@@ -120,7 +116,7 @@ final class RequestTypes {
         if (downcast == null) {
             return null;
         }
-        RequestType legacy = Objects.requireNonNull(byName.get(wireName(downcast.legacy())));
+        RequestType legacy = Objects.requireNonNull(byName.get(WireNames.versionedNameOf(downcast.legacy())));
         Object value = downcast.function().apply(request);
         if (value == null) {
             throw new UnserializableMessage(
@@ -135,6 +131,15 @@ final class RequestTypes {
                 .filter(requestType -> requestType.type() == request)
                 .map(RequestType::name)
                 .sorted()
+                .toList();
+    }
+
+    /** Returns the classes of all versions that are dispatched to the handler of a request class, ordered by name. */
+    List<Class<?>> versionsOf(Class<?> request) {
+        return byName.values().stream()
+                .filter(requestType -> requestType.type() == request)
+                .sorted(Comparator.comparing(RequestType::name))
+                .<Class<?>>map(requestType -> requestType.request().type().getRawClass())
                 .toList();
     }
 

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -69,6 +70,22 @@ final class TextValueCodecs {
 
     static Set<Class<?>> supportedTypes() {
         return FORMATS.stream().map(TextFormat::type).collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** Returns a test of whether a text is a value of one of the supported types. */
+    static Predicate<String> validatorOf(Class<?> type) {
+        TextFormat<?> format = FORMATS.stream()
+                .filter(candidate -> candidate.type() == type)
+                .findFirst()
+                .orElseThrow();
+        return text -> {
+            try {
+                Object unused = format.parser().apply(text);
+                return true;
+            } catch (DateTimeException | IllegalArgumentException | IllformedLocaleException malformed) {
+                return false;
+            }
+        };
     }
 
     static void registerAll(SimpleModule module) {

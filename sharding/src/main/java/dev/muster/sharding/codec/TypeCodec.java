@@ -10,6 +10,8 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.schema.ValueShape;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +42,34 @@ public final class TypeCodec {
     /** Creates a codec for a type that {@link WireCodec#versionedTypeName} accepts. */
     public static TypeCodec of(Class<?> type) {
         return new TypeCodec(WireCodec.typeFactory().constructType(type), type.getSimpleName());
+    }
+
+    /** Creates a codec for a request to entities of a class. */
+    public static TypeCodec ofRequest(Class<?> entityClass, Class<?> request) {
+        return new TypeCodec(RequestTypes.resolveRequestType(request, entityClass), WireNames.displayName(request));
+    }
+
+    /** Creates a codec for the replies to a request to entities of a class. */
+    public static TypeCodec ofReply(Class<?> entityClass, Class<?> request) {
+        return new TypeCodec(
+                RequestTypes.resolveReplyType(RequestTypes.resolveRequestType(request, entityClass)),
+                "the reply to " + WireNames.displayName(request));
+    }
+
+    /** Creates a codec for the plan of a workflow class. */
+    public static TypeCodec ofPlan(Class<?> workflowClass) {
+        return new TypeCodec(
+                WireCodec.typeFactory().constructType(workflowClass).findTypeParameters(Workflow.class)[1],
+                "the plan of " + WireNames.displayName(workflowClass));
+    }
+
+    /**
+     * Builds the shape of the values.
+     *
+     * @throws IllegalArgumentException if the type cannot be serialized
+     */
+    public ValueShape buildShape() {
+        return ShapeBuilder.shapeOf(type, description);
     }
 
     JavaType type() {

@@ -248,6 +248,11 @@ public final class TypeProtocol {
         return requests.encodeDowncast(request);
     }
 
+    /** Returns a request class and the legacy versions that are upcast to it; empty if the request has no handler. */
+    public List<Class<?>> requestVersions(Class<?> request) {
+        return requests.versionsOf(request);
+    }
+
     /** Returns the wire names of a request and of the legacy versions that are upcast to it. */
     List<String> requestWireNames(Class<?> request) {
         return requests.wireNamesOf(request);

@@ -38,6 +38,7 @@ import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -95,6 +96,11 @@ public final class WireCodec {
         } catch (IOException failure) {
             throw new UnserializableMessage("an encoded value cannot be read: " + failure.getMessage(), failure);
         }
+    }
+
+    /** Returns a generator that encodes a value token by token. */
+    public static JsonGenerator createGenerator(OutputStream out) throws IOException {
+        return MAPPER.createGenerator(out);
     }
 
     /** Encodes a tree that {@link #readTree} returned, and that may have been modified since. */

@@ -87,6 +87,11 @@ public final class WireNames {
         return version;
     }
 
+    /** Returns the name under which a request is sent and stored, such as {@code Add}, or {@code Add@2} from version 2 on. */
+    public static String versionedNameOf(Class<?> request) {
+        return VersionedCodec.versionedName(nameOf(request), versionOf(request));
+    }
+
     /** Returns the leaf classes of a sealed hierarchy in declaration order, or the type itself if it is not sealed. */
     static List<Class<?>> leafSubtypes(Class<?> type) {
         List<Class<?>> leaves = new ArrayList<>();

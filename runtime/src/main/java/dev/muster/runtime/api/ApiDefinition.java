@@ -1,0 +1,96 @@
+package dev.muster.runtime.api;
+
+import com.typesafe.config.Config;
+import dev.muster.membership.address.HostName;
+import dev.muster.runtime.StartFailure;
+import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.bridge.ExposedRequests;
+import dev.muster.sharding.json.RequestJson;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A node's HTTP API, validated against its protocol and its settings before anything is opened. Immutable. */
+public final class ApiDefinition {
+    private final ApiSettings settings;
+    private final AccessPolicy access;
+
+    /** The operations by {@code TYPE/REQUEST}. */
+    private final SortedMap<String, Operation> operations = new TreeMap<>();
+
+    private ApiDefinition(Api api, ApiSettings settings, ProtocolTable protocol) {
+        this.settings = settings;
+        this.access = api.accessPolicy();
+        if (settings.port() >= 0
+                && !access.isOpen()
+                && !HostName.of(settings.host()).isLoopback()) {
+            throw new IllegalArgumentException(
+                    "muster.api.host is [" + settings.host()
+                            + "], so anyone who can reach it could send the exposed requests; set api.authenticate(...) or api.authorize(...), or accept that with api.allowAnyCaller()");
+        }
+        Map<String, Class<?>> requestsByKey = new HashMap<>();
+        for (Api.Exposure exposure : api.exposures()) {
+            for (RequestJson json : describe(exposure, protocol)) {
+                String key = key(json.typeName(), json.name());
+                Class<?> other = requestsByKey.put(key, exposure.request());
+                if (other != null && other != exposure.request()) {
+                    throw new IllegalArgumentException(
+                            "the API has two requests named " + key + "; rename yours with @Wire");
+                }
+                if (other == null || exposure.isQuery()) {
+                    operations.put(key, Operation.of(exposure.type(), json, exposure.isQuery()));
+                }
+            }
+        }
+    }
+
+    /**
+     * Runs the application's declarations and validates the result.
+     *
+     * @return null if the application has declared no API
+     * @throws StartFailure if a declaration or a setting is invalid
+     */
+    public static @Nullable ApiDefinition create(
+            List<Consumer<Api>> declarations, Config config, ProtocolTable protocol) {
+        if (declarations.isEmpty()) {
+            return null;
+        }
+        try {
+            Api api = new Api();
+            declarations.forEach(declaration -> declaration.accept(api));
+            return new ApiDefinition(api, ApiSettings.read(config), protocol);
+        } catch (RuntimeException e) {
+            throw new StartFailure("the HTTP API is not valid: " + e.getMessage(), e);
+        }
+    }
+
+    private static List<RequestJson> describe(Api.Exposure exposure, ProtocolTable protocol) {
+        return ExposedRequests.describe(protocol, exposure.type(), exposure.request());
+    }
+
+    private static String key(String type, String request) {
+        return type + "/" + request;
+    }
+
+    public ApiSettings settings() {
+        return settings;
+    }
+
+    AccessPolicy access() {
+        return access;
+    }
+
+    /** Returns the operations, ordered by type and name. */
+    List<Operation> operations() {
+        return List.copyOf(operations.values());
+    }
+
+    @Nullable
+    Operation find(String type, String request) {
+        return operations.get(key(type, request));
+    }
+}

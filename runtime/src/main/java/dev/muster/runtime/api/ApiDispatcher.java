@@ -1,0 +1,160 @@
+package dev.muster.runtime.api;
+
+import dev.muster.runtime.Node;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.json.RequestJson;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Takes a request to the HTTP API from its arrival to its response. Thread safe.
+ *
+ * <p>A call has two phases. {@link #prepare} runs every check and sends nothing, so any failure in it is reported as not
+ * applied, and a result that comes after its timeout can be dropped. It returns the action that sends the request, and
+ * only the failures of that action can have an unknown outcome.
+ */
+public final class ApiDispatcher implements AutoCloseable {
+    private static final Duration HOOK_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
+
+    private final Node node;
+    private final ApiDefinition definition;
+    private final AccessPolicy access;
+    private final Admission admission;
+    private final HookRunner hooks = new HookRunner(HOOK_TIMEOUT);
+    private final ApiHandler handler = new ApiHandler(this);
+
+    /** A call that has passed all checks. */
+    private interface PreparedCall {
+        CompletionStage<ApiResponse> send();
+    }
+
+    /** Creates a dispatcher that refuses requests until it is {@linkplain #open opened}. */
+    public ApiDispatcher(Node node, ApiDefinition definition) {
+        this.node = node;
+        this.definition = definition;
+        this.access = definition.access();
+        this.admission = new Admission(definition.settings());
+    }
+
+    public ApiHandler handler() {
+        return handler;
+    }
+
+    public ApiSettings settings() {
+        return definition.settings();
+    }
+
+    public void open() {
+        admission.open();
+    }
+
+    /** Refuses new requests, and waits up to five seconds for those in progress. */
+    public void drain() throws InterruptedException {
+        admission.drain(DRAIN_TIMEOUT);
+    }
+
+    @Override
+    public void close() {
+        hooks.close();
+    }
+
+    CompletionStage<ApiResponse> dispatch(ApiRequest request) {
+        Caller caller = request.caller();
+        int bodyBytes = request.body().length;
+        try {
+            access.requireAdmitted(caller);
+            if (request.method().equals("OPTIONS") && caller.header("Origin").isPresent()) {
+                return CompletableFuture.completedFuture(
+                        access.addCorsHeaders(access.respondToPreflight(caller), caller));
+            } else if (bodyBytes > settings().maxBodyBytes()) {
+                throw new ApiProblem(
+                        ProblemType.BODY_TOO_LARGE,
+                        "A body may have at most " + settings().maxBodyBytes() + " bytes.");
+            }
+            admission.acquire(bodyBytes);
+        } catch (RuntimeException e) {
+            return CompletableFuture.completedFuture(
+                    access.addCorsHeaders(ApiProblem.ofUnsent(e).toResponse(), caller));
+        }
+        CompletableFuture<PreparedCall> prepared = access.hasHooks()
+                ? hooks.run(() -> prepare(request))
+                : CompletableFuture.supplyAsync(() -> prepare(request), Runnable::run);
+        return prepared.exceptionally(
+                        failure -> respondWith(ApiProblem.ofUnsent(failure).toResponse()))
+                .thenCompose(PreparedCall::send)
+                .handle((response, failure) -> {
+                    admission.release(bodyBytes);
+                    return access.addCorsHeaders(
+                            failure == null
+                                    ? response
+                                    : ApiProblem.ofSent(failure).toResponse(),
+                            caller);
+                })
+                .minimalCompletionStage();
+    }
+
+    private PreparedCall prepare(ApiRequest request) {
+        Caller caller = access.authenticate(request.caller());
+        RequestParser.Target target = RequestParser.parseTarget(request.rawPath());
+        Operation operation = definition.find(target.type(), target.request());
+        if (operation == null || (target.isWatch() && !operation.isWatchable())) {
+            throw new ApiProblem(
+                    ProblemType.NOT_EXPOSED,
+                    operation == null
+                            ? "This node exposes no such request. See /openapi.json."
+                            : "This request cannot be watched, because exposeQueries(...) does not list it.");
+        }
+        String method = target.isWatch() ? "GET" : "POST";
+        return request.method().equals(method)
+                ? prepareEntityCall(request, caller, target, operation)
+                : refuseMethod(method);
+    }
+
+    @SuppressWarnings("unchecked") // The definition has checked that the entity type handles the request.
+    private <E extends Entity<E>> PreparedCall prepareEntityCall(
+            ApiRequest http, Caller caller, RequestParser.Target target, Operation operation) {
+        EntityRef<E> entity;
+        try {
+            entity = node.entity((Class<E>) operation.type(), target.id());
+        } catch (IllegalArgumentException invalidId) {
+            throw ApiProblem.invalid(String.valueOf(invalidId.getMessage()));
+        }
+        Duration timeout = RequestParser.parseTimeout(caller);
+        Idempotency idempotency = Idempotency.parse(caller, Instant.now());
+        if (idempotency != null && !operation.acceptsIdempotencyKey()) {
+            throw ApiProblem.invalid(
+                    target.type() + " stores nothing, so it cannot honor an " + Idempotency.KEY_HEADER);
+        }
+        byte[] json =
+                target.isWatch() ? RequestParser.readWatchedQuery(http.rawQuery()) : RequestParser.readJsonBody(http);
+        Request<E, Object> request = (Request<E, Object>) operation.json().readRequest(json);
+        access.authorize(new ApiCall(
+                node, caller, operation.type(), target.id(), RequestJson.bodyOf(request), target.isWatch()));
+
+        if (target.isWatch()) {
+            return respondWith(ApiResponse.stream(
+                    Objects.requireNonNull(operation.watchEncoding()).eventsOf(entity.watch(request))));
+        } else if (idempotency != null) {
+            return () -> idempotency.send(entity, request, timeout).thenApply(operation::toResponse);
+        }
+        return () ->
+                (timeout == null ? entity.ask(request) : entity.ask(request, timeout)).thenApply(operation::toResponse);
+    }
+
+    private static PreparedCall refuseMethod(String allowed) {
+        return respondWith(new ApiProblem(ProblemType.METHOD_NOT_ALLOWED, "This path supports only " + allowed + ".")
+                .toResponse()
+                .with("Allow", allowed));
+    }
+
+    private static PreparedCall respondWith(ApiResponse response) {
+        return () -> CompletableFuture.completedFuture(response);
+    }
+}

@@ -1,0 +1,72 @@
+package dev.muster.runtime.web;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.Update;
+import dev.muster.sharding.bridge.ValueCodec;
+import java.util.concurrent.Flow;
+import java.util.function.Function;
+import org.slf4j.Logger;
+
+/** Converts the elements and the failure of a subscription to server-sent events. Thread safe. */
+public final class EventEncoding {
+    private static final Logger LOG = OneLineLogger.of(ServerSentEvents.class);
+
+    /** Uses the stored form of values, and reveals nothing about failures. */
+    static final EventEncoding DEFAULT = new EventEncoding(
+            value -> Json.write(json -> ValueCodec.writeJson(json, value)), EventEncoding::logAndDescribe);
+
+    private final Function<Object, String> valueToJson;
+    private final Function<Throwable, String> failureToJson;
+
+    /** All subscribers on a node get the same objects, so each is encoded once. */
+    private final WeakIdentityCache<ServerSentEvent> encodedElements = new WeakIdentityCache<>();
+
+    /** They also get the same exception, so each is logged once. */
+    private final WeakIdentityCache<String> encodedFailures = new WeakIdentityCache<>();
+
+    /** Creates an encoding from two functions that each return one line of JSON. */
+    public EventEncoding(Function<Object, String> valueToJson, Function<Throwable, String> failureToJson) {
+        this.valueToJson = valueToJson;
+        this.failureToJson = failureToJson;
+    }
+
+    /** Returns the events for a watch in this encoding. */
+    public ServerSentEvents eventsOf(Flow.Publisher<?> watch) {
+        return new ServerSentEvents(watch, null, this);
+    }
+
+    ServerSentEvent encodeElement(Object element) {
+        return encodedElements.get(element, this::toEvent);
+    }
+
+    String encodeFailure(Throwable failure) {
+        return encodedFailures.get(failure, unused -> failureToJson.apply(failure));
+    }
+
+    private ServerSentEvent toEvent(Object element) {
+        if (!(element instanceof Update<?> update)) {
+            return new ServerSentEvent(null, null, valueToJson.apply(element), null);
+        }
+        String id = update.position().toString();
+        if (update instanceof Update.Item<?> item) {
+            return new ServerSentEvent(id, null, valueToJson.apply(item.value()), null);
+        }
+        return update instanceof Update.Gap<?> gap
+                ? new ServerSentEvent(id, "gap", reasonJson(gap.reason().name()), null)
+                : new ServerSentEvent(id, "started", "{}", null);
+    }
+
+    static String reasonJson(String reason) {
+        return "{\"reason\":\"" + reason + "\"}";
+    }
+
+    private static String logAndDescribe(Throwable failure) {
+        if (failure instanceof RequestRejected) {
+            LOG.info("Ended a stream of server-sent events because its query was rejected: [{}]", failure.getMessage());
+            return reasonJson("REJECTED");
+        }
+        LOG.warn("Ended a stream of server-sent events because its source failed", failure);
+        return reasonJson("ERROR");
+    }
+}

@@ -1,0 +1,231 @@
+package dev.muster.sharding.json;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.codec.WireCodec;
+import dev.muster.sharding.schema.ValueShape;
+import dev.muster.sharding.schema.ValueShape.Scalar;
+import dev.muster.sharding.schema.ValueShape.Union;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Validates a {@link JsonTree} against a shape, and writes it in the encoding that nodes exchange. It runs no user code. */
+final class JsonToCbor {
+    /** A set of records is a hash table whose collisions the sender controls, so building one can take quadratic time. */
+    private static final int MAX_STRUCTURED_SET_ELEMENTS = 10_000;
+
+    private static final int MAX_NAMES_IN_MESSAGE = 20;
+    private static final Pattern UUID_TEXT = Pattern.compile("\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
+
+    private final JsonGenerator out;
+
+    /** False for a reply, which may come from another release, and in which Java allows any reference to be null. */
+    private final boolean isStrict;
+
+    private JsonToCbor(JsonGenerator out, boolean isStrict) {
+        this.out = out;
+        this.isStrict = isStrict;
+    }
+
+    /**
+     * Converts a value.
+     *
+     * @throws InvalidJsonException if it does not have the shape
+     */
+    static Cbor convert(ValueShape shape, @Nullable Object value, boolean isStrict) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (JsonGenerator out =
+                WireCodec.createGenerator(bytes).disable(JsonGenerator.Feature.AUTO_CLOSE_JSON_CONTENT)) {
+            new JsonToCbor(out, isStrict).write(shape, value, JsonPath.ROOT);
+        } catch (IOException e) {
+            throw new AssertionError("failed to encode a validated value", e);
+        }
+        return new Cbor(bytes.toByteArray());
+    }
+
+    private void write(ValueShape shape, @Nullable Object value, JsonPath path) throws IOException {
+        if (value == null && (!isStrict || shape instanceof ValueShape.OrNull)) {
+            out.writeNull();
+        } else if (shape instanceof ValueShape.OrNull nullable) {
+            write(nullable.value(), value, path);
+        } else if (shape instanceof Scalar scalar) {
+            writeScalar(scalar, value, path);
+        } else if (shape instanceof ValueShape.Sequence sequence) {
+            writeSequence(sequence, value, path);
+        } else if (shape instanceof ValueShape.Dictionary dictionary) {
+            writeDictionary(dictionary, requireObject(value, path), path);
+        } else if (shape instanceof ValueShape.Struct struct) {
+            out.writeStartObject();
+            writeProperties(struct.properties(), requireObject(value, path), path);
+            out.writeEndObject();
+        } else if (shape instanceof Union union) {
+            writeVariant(union, requireObject(value, path), path);
+        } else {
+            out.writeString(requireText(shape, value, path));
+        }
+    }
+
+    private void writeScalar(Scalar scalar, @Nullable Object value, JsonPath path) throws IOException {
+        switch (scalar) {
+            case VOID -> {
+                if (value != null && isStrict) {
+                    throw JsonTree.wrongType(path, "null", value);
+                }
+                out.writeNull();
+            }
+            case BOOLEAN -> {
+                if (!(value instanceof Boolean flag)) {
+                    throw JsonTree.wrongType(path, "true or false", value);
+                }
+                out.writeBoolean(flag);
+            }
+            case BYTE, SHORT, INT, LONG -> out.writeNumber(JsonNumbers.toLong(scalar, value, path));
+            case BIG_INTEGER -> out.writeNumber(JsonNumbers.toBigInteger(value, path));
+            case BIG_DECIMAL -> out.writeNumber(JsonNumbers.toBigDecimal(value, path));
+            case FLOAT -> out.writeNumber((float) JsonNumbers.toFloatingPoint(scalar, value, !isStrict, path));
+            case DOUBLE -> out.writeNumber(JsonNumbers.toFloatingPoint(scalar, value, !isStrict, path));
+            case BYTES -> out.writeBinary(decodeBase64(requireText(scalar, value, path), path));
+            case CHARACTER, STRING, UUID -> out.writeString(requireText(scalar, value, path));
+        }
+    }
+
+    private static byte[] decodeBase64(String text, JsonPath path) {
+        try {
+            return Base64.getDecoder().decode(text);
+        } catch (IllegalArgumentException malformed) {
+            throw new InvalidJsonException(path, "must be Base64");
+        }
+    }
+
+    private static String requireText(ValueShape shape, @Nullable Object value, JsonPath path) {
+        if (!(value instanceof String text)) {
+            throw JsonTree.wrongType(path, "a string", value);
+        } else if (!Unicode.isWellFormed(text)) {
+            throw new InvalidJsonException(path, "must be valid Unicode, had an unpaired surrogate");
+        } else if (shape == Scalar.CHARACTER && text.length() != 1) {
+            throw new InvalidJsonException(path, "must be a single UTF-16 character");
+        } else if (shape == Scalar.UUID && !UUID_TEXT.matcher(text).matches()) {
+            throw new InvalidJsonException(path, "must be a UUID");
+        } else if (shape instanceof ValueShape.Enumeration choice
+                && !choice.constants().contains(text)) {
+            throw new InvalidJsonException(path, "must be one of " + listNames(choice.constants()));
+        } else if (shape instanceof ValueShape.Text format && !format.isValid().test(text)) {
+            throw new InvalidJsonException(
+                    path,
+                    "must be a valid " + format.type().getSimpleName() + ", such as " + JsonCodec.exampleOf(format));
+        }
+        return text;
+    }
+
+    private void writeSequence(ValueShape.Sequence sequence, @Nullable Object value, JsonPath path) throws IOException {
+        if (!(value instanceof List<?> elements)) {
+            throw JsonTree.wrongType(path, "an array", value);
+        }
+        if (isStrict
+                && sequence.isSet()
+                && !(sequence.element() instanceof Scalar)
+                && elements.size() > MAX_STRUCTURED_SET_ELEMENTS) {
+            throw new InvalidJsonException(path, "must have at most " + MAX_STRUCTURED_SET_ELEMENTS + " elements");
+        }
+        out.writeStartArray();
+        for (int index = 0; index < elements.size(); index++) {
+            write(sequence.element(), elements.get(index), path.element(index));
+        }
+        out.writeEndArray();
+    }
+
+    private void writeDictionary(ValueShape.Dictionary dictionary, Map<String, @Nullable Object> entries, JsonPath path)
+            throws IOException {
+        out.writeStartObject();
+        for (Map.Entry<String, @Nullable Object> entry : entries.entrySet()) {
+            JsonPath entryPath = path.property(entry.getKey());
+            out.writeFieldName(requireKey(dictionary.key(), entry.getKey(), entryPath));
+            write(dictionary.value(), entry.getValue(), entryPath);
+        }
+        out.writeEndObject();
+    }
+
+    private static String requireKey(ValueShape shape, String key, JsonPath path) {
+        if (shape != Scalar.INT && shape != Scalar.LONG) {
+            return requireText(shape, key, path);
+        }
+        long number = JsonNumbers.toLong(Scalar.LONG, key, path);
+        if (!key.equals(Long.toString(number)) || (shape == Scalar.INT && number != (int) number)) {
+            throw new InvalidJsonException(
+                    path, "must have " + (shape == Scalar.INT ? "a 32" : "a 64") + "-bit integer as its key");
+        }
+        return key;
+    }
+
+    private void writeVariant(Union union, Map<String, @Nullable Object> object, JsonPath path) throws IOException {
+        Object name = object.remove(Union.TYPE_PROPERTY);
+        ValueShape variant = name instanceof String text ? union.variants().get(text) : null;
+        if (variant == null) {
+            throw new InvalidJsonException(
+                    path.property(Union.TYPE_PROPERTY),
+                    "must be one of " + listNames(union.variants().keySet()));
+        }
+        if (variant instanceof ValueShape.Struct struct) {
+            out.writeStartObject();
+            out.writeStringField(Union.TYPE_PROPERTY, String.valueOf(name));
+            writeProperties(struct.properties(), object, path);
+            out.writeEndObject();
+        } else {
+            requireKnownProperties(Set.of(Union.ENUM_PROPERTY), object, path);
+            out.writeStartArray();
+            out.writeString(String.valueOf(name));
+            out.writeString(requireText(variant, object.get(Union.ENUM_PROPERTY), path.property(Union.ENUM_PROPERTY)));
+            out.writeEndArray();
+        }
+    }
+
+    private void writeProperties(
+            Map<String, ValueShape.Property> declared, Map<String, @Nullable Object> object, JsonPath path)
+            throws IOException {
+        requireKnownProperties(declared.keySet(), object, path);
+        for (Map.Entry<String, ValueShape.Property> property : declared.entrySet()) {
+            String name = property.getKey();
+            if (object.containsKey(name)) {
+                out.writeFieldName(name);
+                write(property.getValue().shape(), object.get(name), path.property(name));
+            } else if (isStrict && property.getValue().isRequired()) {
+                throw new InvalidJsonException(path.property(name), "is missing");
+            }
+        }
+    }
+
+    private void requireKnownProperties(Set<String> known, Map<String, @Nullable Object> object, JsonPath path) {
+        for (String name : object.keySet()) {
+            if (isStrict && !known.contains(name)) {
+                throw new InvalidJsonException(
+                        path.property(name),
+                        "is an unknown field; "
+                                + (known.isEmpty() ? "there are none" : "the fields are " + listNames(known)));
+            }
+        }
+    }
+
+    @SuppressWarnings("unchecked") // JsonTree creates no other maps.
+    private static Map<String, @Nullable Object> requireObject(@Nullable Object value, JsonPath path) {
+        if (!(value instanceof Map)) {
+            throw JsonTree.wrongType(path, "an object", value);
+        }
+        return (Map<String, @Nullable Object>) value;
+    }
+
+    private static String listNames(Collection<String> names) {
+        return names.stream()
+                .limit(MAX_NAMES_IN_MESSAGE)
+                .collect(Collectors.joining(", ", "", names.size() > MAX_NAMES_IN_MESSAGE ? ", ..." : ""));
+    }
+}
