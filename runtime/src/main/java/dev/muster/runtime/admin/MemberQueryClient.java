@@ -106,8 +106,9 @@ final class MemberQueryClient {
                 .actorSelection(RootActorPath.apply(member.address(), "/")
                         .child("system")
                         .child(AdminActor.NAME));
-        return Patterns.ask(actor, AdminJson.toBytes(query), QUERY_TIMEOUT)
-                .toCompletableFuture()
+        // An ask throws if the actor system has already stopped, so it runs inside the stage.
+        return CompletableFuture.completedFuture(AdminJson.toBytes(query))
+                .thenCompose(bytes -> Patterns.ask(actor, bytes, QUERY_TIMEOUT))
                 .thenApply(reply -> AdminJson.parse((byte[]) reply))
                 // the ask's own timeout never fires once the actor system has stopped
                 .orTimeout(QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
