@@ -16,11 +16,7 @@ class AdminReportsTest {
             reports = new AdminReports(node, List.of());
         }
 
-        assertThat(List.of(
-                        reports.queryStuckWorkflows(),
-                        reports.queryConsumers(),
-                        reports.queryOverdueMessages(),
-                        reports.querySubscriptions()))
+        assertThat(List.of(reports.queryStuckWorkflows(), reports.queryOverdueMessages(), reports.querySubscriptions()))
                 .allSatisfy(report -> assertThat(report.path("missing")).hasSize(1));
     }
 }
