@@ -52,9 +52,42 @@ final class ObservationTracer implements Tracer {
 
     @Override
     public Span startSpanFromContext(EntityStep step, String context) {
+        return new ObservedSpan(startReceiverObservation(step, context), null, new TraceHeaders());
+    }
+
+    @Override
+    public @Nullable Parent captureParent(String callerContext) {
+        Observation current = registry.getCurrentObservation();
+        if (current != null && !current.isNoop()) {
+            return isInTrace() ? step -> startSenderSpan(step, current) : null;
+        }
+        return callerContext.isEmpty() ? null : step -> startSpanForCaller(step, callerContext);
+    }
+
+    /**
+     * Starts a span that both continues a remote trace and is propagated. Micrometer's handlers do only one or the
+     * other for an observation, so this method builds the outgoing headers itself.
+     */
+    private Span startSpanForCaller(EntityStep step, String callerContext) {
+        Observation observation = startReceiverObservation(step, callerContext);
+        TracingContext tracing = observation.getContextView().get(tracingKey);
+        io.micrometer.tracing.Span span = tracing == null ? null : tracing.getSpan();
+        TraceHeaders traceHeaders = new TraceHeaders();
+        if (span != null && Boolean.TRUE.equals(span.context().sampled())) {
+            // Brave shortens a trace id whose upper half is zero.
+            String traceId =
+                    "0".repeat(Math.max(0, 32 - span.context().traceId().length()))
+                            + span.context().traceId();
+            traceHeaders.parent = "00-" + traceId + "-" + span.context().spanId() + "-01";
+            traceHeaders.state = TraceContext.tracestateOf(callerContext);
+        }
+        return new ObservedSpan(observation, null, traceHeaders);
+    }
+
+    private Observation startReceiverObservation(EntityStep step, String context) {
         ReceiverContext<String> receiverContext = new ReceiverContext<>(ObservationTracer::extractHeader, Kind.SERVER);
         receiverContext.setCarrier(context);
-        return new ObservedSpan(startObservation(step, receiverContext, null), null, new TraceHeaders());
+        return startObservation(step, receiverContext, null);
     }
 
     private Span startSenderSpan(EntityStep step, @Nullable Observation parent) {
