@@ -4,13 +4,16 @@ import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.bridge.OutsideCalls;
 import dev.muster.sharding.json.ProblemType;
 import dev.muster.sharding.json.RequestJson;
+import dev.muster.sharding.observation.Tracer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Takes a request to the HTTP API from its arrival to its response. Thread safe.
@@ -32,7 +35,8 @@ public final class ApiDispatcher implements AutoCloseable {
 
     /** A call that has passed all checks. */
     private interface PreparedCall {
-        CompletionStage<ApiResponse> send();
+        /** Sends the call; {@code parent} is the parent of its span, or null if it is not traced. */
+        CompletionStage<ApiResponse> send(Tracer.@Nullable Parent parent);
     }
 
     /** Creates a dispatcher that refuses requests until it is {@linkplain #open opened}. */
@@ -83,12 +87,13 @@ public final class ApiDispatcher implements AutoCloseable {
             return CompletableFuture.completedFuture(
                     access.addCorsHeaders(ApiProblem.ofUnsent(e).toResponse(), caller));
         }
+        Tracer.Parent parent = CallerTrace.capture(node, caller);
         CompletableFuture<PreparedCall> prepared = access.hasHooks()
                 ? hooks.run(() -> prepare(request))
                 : CompletableFuture.supplyAsync(() -> prepare(request), Runnable::run);
         return prepared.exceptionally(
                         failure -> respondWith(ApiProblem.ofUnsent(failure).toResponse()))
-                .thenCompose(PreparedCall::send)
+                .thenCompose(call -> call.send(parent))
                 .handle((response, failure) -> {
                     admission.release(bodyBytes);
                     return access.addCorsHeaders(
@@ -142,10 +147,11 @@ public final class ApiDispatcher implements AutoCloseable {
             return respondWith(ApiResponse.stream(
                     Objects.requireNonNull(operation.watchEncoding()).eventsOf(entity.watch(request))));
         } else if (idempotency != null) {
-            return () -> idempotency.send(entity, request, timeout).thenApply(operation::toResponse);
+            OutsideCalls.Sent sent = new OutsideCalls.Sent(operation.json().name(), json);
+            return parent ->
+                    idempotency.send(entity, request, sent, timeout, parent).thenApply(operation::toResponse);
         }
-        return () ->
-                (timeout == null ? entity.ask(request) : entity.ask(request, timeout)).thenApply(operation::toResponse);
+        return parent -> OutsideCalls.ask(entity, request, timeout, parent).thenApply(operation::toResponse);
     }
 
     private static PreparedCall refuseMethod(String allowed) {
@@ -155,6 +161,6 @@ public final class ApiDispatcher implements AutoCloseable {
     }
 
     private static PreparedCall respondWith(ApiResponse response) {
-        return () -> CompletableFuture.completedFuture(response);
+        return parent -> CompletableFuture.completedFuture(response);
     }
 }

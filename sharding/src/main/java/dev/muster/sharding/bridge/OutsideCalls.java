@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the requests of callers outside the cluster. Unlike {@link EntityRef}, it has the entity compare the content of
- * requests that have the same key, and it takes the parent of the ask's span as an argument.
+ * requests that have the same key, and it takes the parent of the ask's span as an argument. A null
+ * timeout selects the default.
  */
 public final class OutsideCalls {
     private OutsideCalls() {}
@@ -33,7 +34,7 @@ public final class OutsideCalls {
 
     /** Like {@link EntityRef#ask(Request, Duration)}. The ask has a span only if {@code parent} is not null. */
     public static <E extends Entity<E>, R> CompletionStage<R> ask(
-            EntityRef<E> entity, Request<E, R> request, Duration timeout, Tracer.@Nullable Parent parent) {
+            EntityRef<E> entity, Request<E, R> request, @Nullable Duration timeout, Tracer.@Nullable Parent parent) {
         return targetOf(entity).askFromOutside(request, timeout, null, parent);
     }
 
@@ -48,7 +49,7 @@ public final class OutsideCalls {
             Request<E, R> request,
             Sent sent,
             Key key,
-            Duration timeout,
+            @Nullable Duration timeout,
             Tracer.@Nullable Parent parent) {
         OutsideTarget<E> target = targetOf(entity);
         RequestFingerprint fingerprint;

@@ -15,8 +15,12 @@ public interface OutsideTarget<E extends Entity<E>> {
     /**
      * Sends a request as {@code ask} does, or as {@code once} does if there is a key.
      *
+     * @param timeout null for the default of {@code ask} or {@code once}
      * @param parent the parent of the ask's span, or null for no span, whatever the current thread's span is
      */
     <R> CompletionStage<R> askFromOutside(
-            Request<E, R> request, Duration timeout, @Nullable IdempotencyKey key, Tracer.@Nullable Parent parent);
+            Request<E, R> request,
+            @Nullable Duration timeout,
+            @Nullable IdempotencyKey key,
+            Tracer.@Nullable Parent parent);
 }

@@ -23,8 +23,12 @@ record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway ga
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request) {
+        return ask(request, defaultTimeout());
+    }
+
+    Duration defaultTimeout() {
         Duration askTimeout = gateway.typeContext().settings().askTimeout();
-        return ask(request, askTimeout.compareTo(MIN_DEFAULT_TIMEOUT) > 0 ? askTimeout : MIN_DEFAULT_TIMEOUT);
+        return askTimeout.compareTo(MIN_DEFAULT_TIMEOUT) > 0 ? askTimeout : MIN_DEFAULT_TIMEOUT;
     }
 
     @Override

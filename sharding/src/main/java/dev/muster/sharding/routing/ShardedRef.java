@@ -86,13 +86,21 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
 
     @Override
     public <R> CompletionStage<R> askFromOutside(
-            Request<E, R> request, Duration timeout, @Nullable IdempotencyKey key, Tracer.@Nullable Parent parent) {
-        requireValidTimeout(timeout);
-        IdempotentRef<E> once = key == null ? null : new IdempotentRef<>(this, gateway, key);
+            Request<E, R> request,
+            @Nullable Duration timeout,
+            @Nullable IdempotencyKey key,
+            Tracer.@Nullable Parent parent) {
+        if (key != null) {
+            IdempotentRef<E> once = new IdempotentRef<>(this, gateway, key);
+            return once.ask(
+                    request,
+                    timeout == null ? once.defaultTimeout() : timeout,
+                    gateway.observer().startAsk(id, request.getClass(), parent));
+        }
+        Duration askTimeout = timeout == null ? gateway.typeContext().settings().askTimeout() : timeout;
+        requireValidTimeout(askTimeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass(), parent);
-        return once == null
-                ? ask(request, timeout, null, ObservedActivity.traceContextOf(activity), activity)
-                : once.ask(request, timeout, activity);
+        return ask(request, askTimeout, null, ObservedActivity.traceContextOf(activity), activity);
     }
 
     @Override

@@ -1,0 +1,26 @@
+package dev.muster.runtime.api;
+
+import dev.muster.runtime.Node;
+import dev.muster.sharding.observation.Observers;
+import dev.muster.sharding.observation.Tracer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the trace that an HTTP request belongs to. */
+final class CallerTrace {
+    private CallerTrace() {}
+
+    /**
+     * Returns the parent for the span of the request's ask, or null if the request is not traced. The parent is the web
+     * server's own span if there is one, so this must run on the server's thread. Otherwise it is the span in the W3C
+     * Trace Context headers.
+     */
+    static Tracer.@Nullable Parent capture(Node node, Caller caller) {
+        List<String> parents = caller.headers("traceparent");
+        List<String> states = caller.headers("tracestate");
+        return Observers.of(node.system())
+                .captureParent(
+                        parents.size() == 1 ? parents.get(0) : null,
+                        states.isEmpty() ? null : String.join(",", states));
+    }
+}
