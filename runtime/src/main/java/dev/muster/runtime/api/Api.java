@@ -42,8 +42,11 @@ public final class Api {
     private @Nullable Function<Caller, Optional<String>> authenticator;
     private @Nullable Predicate<ApiCall> authorizer;
     private boolean allowsAnyCaller;
+    private Info info = new Info("Muster API", "1");
 
     record Exposure(Class<?> type, Class<?> request, boolean isQuery) {}
+
+    record Info(String title, String version) {}
 
     Api() {}
 
@@ -154,6 +157,19 @@ public final class Api {
             origins.add(normalized.replaceFirst(normalized.startsWith("https") ? ":443$" : ":80$", ""));
         }
         return this;
+    }
+
+    /**
+     * Sets the title and the version that {@code /openapi.json} states, which generators copy into clients. The defaults
+     * are {@code Muster API} and {@code 1}.
+     */
+    public Api describedAs(String title, String version) {
+        info = new Info(Objects.requireNonNull(title, "title"), Objects.requireNonNull(version, "version"));
+        return this;
+    }
+
+    Info info() {
+        return info;
     }
 
     List<Exposure> exposures() {

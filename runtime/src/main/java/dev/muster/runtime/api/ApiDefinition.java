@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class ApiDefinition {
     private final ApiSettings settings;
     private final AccessPolicy access;
+    private final Api.Info info;
 
     /** The operations by {@code TYPE/REQUEST}. */
     private final SortedMap<String, Operation> operations = new TreeMap<>();
@@ -25,6 +26,7 @@ public final class ApiDefinition {
     private ApiDefinition(Api api, ApiSettings settings, ProtocolTable protocol) {
         this.settings = settings;
         this.access = api.accessPolicy();
+        this.info = api.info();
         if (settings.port() >= 0
                 && !access.isOpen()
                 && !HostName.of(settings.host()).isLoopback()) {
@@ -78,6 +80,10 @@ public final class ApiDefinition {
 
     public ApiSettings settings() {
         return settings;
+    }
+
+    Api.Info info() {
+        return info;
     }
 
     AccessPolicy access() {
