@@ -17,10 +17,12 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A key from outside the cluster is bound to the content of its first request. */
+@Tag("slow")
 class OutsideCallsTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static ActorTestKit node;

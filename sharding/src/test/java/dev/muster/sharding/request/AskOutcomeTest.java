@@ -13,14 +13,16 @@ import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.observation.ObservedActivity;
+import dev.muster.sharding.observation.Observers;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterAll;
@@ -108,32 +110,23 @@ class AskOutcomeTest {
     }
 
     @Test
-    void a_request_is_not_resent_while_its_ask_expires_as_not_applied() throws InterruptedException {
-        for (int round = 0; round < 300; round++) {
-            RecordingTarget target = new RecordingTarget();
-            PendingAsk<String> ask = asks.newAsk(target, "id", String.class, LONG);
-            ask.setDelivery(new RequestDelivery("Type", "id", "request", ask));
-            ask.fail(ReplyStatus.NOT_YET, "too early");
-            AtomicBoolean isReady = new AtomicBoolean();
-            AtomicBoolean isExpiring = new AtomicBoolean();
-            Thread resender = new Thread(() -> {
-                isReady.set(true);
-                while (!isExpiring.get()) {
-                    Thread.yield();
-                }
-                ask.resend();
-            });
-            resender.start();
-            while (!isReady.get()) {
-                Thread.yield();
-            }
+    void a_request_is_not_resent_while_its_ask_expires_as_not_applied() {
+        RecordingTarget target = new RecordingTarget();
+        AtomicReference<PendingAsk<String>> expiring = new AtomicReference<>();
+        // A recorder runs after the ask has chosen its failure and before it completes.
+        Observers observers = Observers.of(system);
+        observers.addRecorder(
+                (step, result, nanos, bytes, weight) -> expiring.get().resend());
+        ObservedActivity activity = observers.forEntityType("Type").startAsk("id", String.class);
+        PendingAsk<String> ask = asks.newAsk(target, "id", String.class, LONG, activity);
+        expiring.set(ask);
+        ask.setDelivery(new RequestDelivery("Type", "id", "request", ask));
+        ask.fail(ReplyStatus.NOT_YET, "too early");
 
-            isExpiring.set(true);
-            ask.expire();
-            resender.join();
+        ask.expire();
 
-            assertThat(failureOf(ask)).isInstanceOf(target.hasResent ? AskTimeout.class : EntityException.class);
-        }
+        assertThat(activity).isNotNull();
+        assertThat(failureOf(ask)).isInstanceOf(target.hasResent ? AskTimeout.class : EntityException.class);
     }
 
     private static final class RecordingTarget implements AskTarget {
