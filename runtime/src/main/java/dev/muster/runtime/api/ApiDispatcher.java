@@ -30,6 +30,7 @@ public final class ApiDispatcher implements AutoCloseable {
     private final ApiDefinition definition;
     private final AccessPolicy access;
     private final Admission admission;
+    private final ApiResponse openApiDocument;
     private final HookRunner hooks = new HookRunner(HOOK_TIMEOUT);
     private final ApiHandler handler = new ApiHandler(this);
 
@@ -44,6 +45,7 @@ public final class ApiDispatcher implements AutoCloseable {
         this.node = node;
         this.definition = definition;
         this.access = definition.access();
+        this.openApiDocument = ApiResponse.json(OpenApiDocument.generate(definition));
         this.admission = new Admission(definition.settings());
     }
 
@@ -107,6 +109,9 @@ public final class ApiDispatcher implements AutoCloseable {
 
     private PreparedCall prepare(ApiRequest request) {
         Caller caller = access.authenticate(request.caller());
+        if (request.rawPath().equals(OpenApiDocument.PATH)) {
+            return request.method().equals("GET") ? respondWith(openApiDocument) : refuseMethod("GET");
+        }
         RequestParser.Target target = RequestParser.parseTarget(request.rawPath());
         Operation operation = definition.find(target.type(), target.request());
         if (operation == null || (target.isWatch() && !operation.isWatchable())) {
