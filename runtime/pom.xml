@@ -13,6 +13,8 @@
 
   <properties>
     <muster.module>dev.muster.runtime</muster.module>
+    <!-- Keep this equal to the version that the Cassandra driver depends on. -->
+    <netty.version>4.1.130.Final</netty.version>
   </properties>
 
   <dependencies>
@@ -63,6 +65,12 @@
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-sharding</artifactId>
+    </dependency>
+    <!-- The HTTP API's own server, which is loaded only by a node that has an API port. -->
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-codec-http</artifactId>
+      <version>${netty.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>

@@ -401,6 +401,17 @@ public final class Node implements AutoCloseable {
         return components.api().handler();
     }
 
+    /**
+     * Returns the base URI of the node's own API server, such as {@code http://127.0.0.1:8090}, with the port that was
+     * actually bound. If the server listens on all addresses, the host is {@code localhost}.
+     *
+     * @throws IllegalStateException if the node has no such server, because neither {@link Builder#api(int, Consumer)}
+     *     nor {@code muster.api.port} enabled it
+     */
+    public URI apiAddress() {
+        return components.api().address();
+    }
+
     /** Returns the current values of the node's metrics, the same ones that {@code /metrics} exposes. */
     public List<Metric> metrics() {
         return NodeMetrics.read(components);

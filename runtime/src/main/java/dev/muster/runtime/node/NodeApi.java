@@ -1,10 +1,17 @@
 package dev.muster.runtime.node;
 
+import dev.muster.membership.address.HostName;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.api.ApiDefinition;
 import dev.muster.runtime.api.ApiDispatcher;
 import dev.muster.runtime.api.ApiHandler;
+import dev.muster.runtime.api.ApiSettings;
+import dev.muster.runtime.api.server.ApiServer;
 import dev.muster.runtime.shutdown.ResourceStack;
+import java.io.IOException;
+import java.net.URI;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +20,7 @@ public final class NodeApi {
     private final @Nullable ApiDefinition definition;
 
     private volatile @Nullable ApiDispatcher dispatcher;
+    private volatile @Nullable URI address;
 
     /** Opens nothing yet; {@code definition} is null if the application has declared no API. */
     public NodeApi(@Nullable ApiDefinition definition) {
@@ -26,7 +34,50 @@ public final class NodeApi {
         }
         ApiDispatcher started = resources.add(new ApiDispatcher(node, definition));
         dispatcher = started;
-        node.closeFirst(started::drain);
+        if (started.settings().port() < 0) {
+            node.closeFirst(started::drain);
+        } else {
+            startServer(node, started, resources);
+        }
+    }
+
+    private void startServer(Node node, ApiDispatcher started, ResourceStack resources) {
+        ApiSettings settings = started.settings();
+        requireOwnPort(settings.port(), node.settings());
+        ApiServer server;
+        try {
+            server = resources.add(new ApiServer(settings, started.handler(), null));
+        } catch (IOException e) {
+            throw new StartFailure(
+                    "the HTTP API cannot listen on port " + settings.port() + " on " + settings.host() + " ("
+                            + e.getMessage() + "); check muster.api.port and muster.api.host",
+                    e);
+        }
+        node.closeFirst(() -> {
+            server.beginDrain();
+            started.drain();
+            server.awaitDrained();
+        });
+        HostName host = HostName.of(settings.host());
+        address = URI.create("http://" + (host.isWildcard() ? "localhost" : host.toUriHost()) + ":" + server.port());
+    }
+
+    private static void requireOwnPort(int port, NodeSettings settings) {
+        boolean isWebPort = port == settings.web().port();
+        if (port > 0 && (isWebPort || port == settings.network().address().bindPort())) {
+            throw new StartFailure("muster.api.port is " + port + ", which is also "
+                    + (isWebPort ? "muster.web-port" : "the port for cluster traffic")
+                    + "; the HTTP API needs a port of its own");
+        }
+    }
+
+    public URI address() {
+        URI bound = address;
+        if (bound == null) {
+            throw new IllegalStateException(
+                    "this node has no API server; start it with api(port, ...), or with api(...) and muster.api.port");
+        }
+        return bound;
     }
 
     /** Begins to serve requests, once the node has joined. */
