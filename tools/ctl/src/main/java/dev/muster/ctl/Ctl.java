@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.ctl.Terminal.Column;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -37,6 +38,7 @@ import picocli.CommandLine.ScopeType;
             EntityCommands.WhereCommand.class,
             EntityCommands.HotEntitiesCommand.class,
             EntityCommands.InspectEntityCommand.class,
+            AskCommand.class,
             IdsCommand.class,
             EventsCommand.class,
             ConsumersCommand.class,
@@ -58,7 +60,8 @@ import picocli.CommandLine.ScopeType;
             "2:The arguments are invalid.",
             "3:The node did not respond or could not serve the request.",
             "4:The token is missing or wrong, or a proxy or filter denied access.",
-            "5:The result is incomplete, for example because a member did not respond."
+            "5:The result is incomplete, for example because a member did not respond.",
+            "6:The request of ask may or may not have taken effect."
         })
 public final class Ctl {
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
@@ -66,6 +69,7 @@ public final class Ctl {
     private static final Set<String> WILDCARD_HOSTS = Set.of("", "0.0.0.0", "::", "[::]");
 
     private final Map<String, String> environment;
+    private final InputStream input;
     private final Terminal terminal;
 
     @Option(
@@ -88,7 +92,7 @@ public final class Ctl {
             names = "--timeout",
             paramLabel = "TIME",
             scope = ScopeType.INHERIT,
-            description = "How long to wait for a response. Default: 10s, or 1h for a backup.")
+            description = "How long to wait for a response. Default: 10s; 30s for ask --key, and 1h for a backup.")
     private @Nullable Duration timeout;
 
     @Option(
@@ -105,8 +109,9 @@ public final class Ctl {
     @SuppressWarnings("UnusedVariable") // Read by picocli.
     private boolean isHelpRequested;
 
-    private Ctl(Map<String, String> environment, Terminal terminal) {
+    private Ctl(Map<String, String> environment, InputStream input, Terminal terminal) {
         this.environment = environment;
+        this.input = input;
         this.terminal = terminal;
     }
 
@@ -118,7 +123,7 @@ public final class Ctl {
     public static void main(String[] arguments) {
         boolean isUnicode = "UTF-8".equalsIgnoreCase(System.getProperty("native.encoding"));
         Terminal terminal = new Terminal(openWriter(FileDescriptor.out), openWriter(FileDescriptor.err), isUnicode);
-        System.exit(run(System.getenv(), terminal, arguments));
+        System.exit(run(System.getenv(), System.in, terminal, arguments));
     }
 
     /** Bypasses {@code System.out}, which swallows write errors and would hide that the reader has closed the pipe. */
@@ -127,12 +132,13 @@ public final class Ctl {
     }
 
     /** Runs one command and returns its exit code. */
-    static int run(Map<String, String> environment, Terminal terminal, String... arguments) {
+    static int run(Map<String, String> environment, InputStream input, Terminal terminal, String... arguments) {
         if (!terminal.isUnicode() && Arrays.stream(arguments).anyMatch(argument -> argument.contains("\uFFFD"))) {
             terminal.warn("an argument contains characters that the current locale cannot decode; set LC_ALL=C.UTF-8");
             return CtlExitCode.USAGE_ERROR.code();
         }
-        CommandLine commandLine = new CommandLine(new Ctl(environment, terminal));
+        CommandLine commandLine = new CommandLine(new Ctl(environment, input, terminal));
+        AskCommand.removeOperatorOptions(commandLine);
         WorkflowsCommand.removeSubcommandsIfStuck(commandLine, arguments);
         int code = commandLine
                 .registerConverter(Duration.class, CtlDurations::parse)
@@ -173,6 +179,24 @@ public final class Ctl {
         return terminal;
     }
 
+    InputStream input() {
+        return input;
+    }
+
+    /** Returns whether the command line names the operator's port or token. */
+    boolean hasOperatorOptions() {
+        return url != null || tokenFile != null;
+    }
+
+    /** Returns the value of {@code --timeout}, or the given default. */
+    Duration resolveTimeout(Duration defaultTimeout) {
+        Duration effectiveTimeout = Objects.requireNonNullElse(timeout, defaultTimeout);
+        if (effectiveTimeout.isZero() || effectiveTimeout.compareTo(MAX_TIMEOUT) > 0) {
+            throw new CtlException(CtlExitCode.USAGE_ERROR, "--timeout must be between 1s and 1d");
+        }
+        return effectiveTimeout;
+    }
+
     boolean isJson() {
         return isJson;
     }
@@ -189,10 +213,7 @@ public final class Ctl {
 
     /** Sends a request that needs a different default timeout. The {@code --timeout} option still takes precedence. */
     JsonNode send(CtlRequest request, String requiredField, Duration defaultTimeout) {
-        Duration effectiveTimeout = Objects.requireNonNullElse(timeout, defaultTimeout);
-        if (effectiveTimeout.isZero() || effectiveTimeout.compareTo(MAX_TIMEOUT) > 0) {
-            throw new CtlException(CtlExitCode.USAGE_ERROR, "--timeout must be between 1s and 1d");
-        }
+        Duration effectiveTimeout = resolveTimeout(defaultTimeout);
         JsonNode response = new NodeHttpClient(resolveUrl(), resolveTokenFile()).send(request, effectiveTimeout);
         if (!response.has(requiredField)) {
             throw new CtlException(CtlExitCode.UNAVAILABLE, "the server at " + resolveUrl() + " is not a Muster node");
@@ -248,7 +269,11 @@ public final class Ctl {
                     CtlExitCode.USAGE_ERROR,
                     "no node specified; pass --url, as in --url http://127.0.0.1:8080, or set MUSTERCTL_URL");
         }
-        String host = readEnvironmentVariable("MUSTER_WEB_HOST");
+        return addressOf(readEnvironmentVariable("MUSTER_WEB_HOST"), port);
+    }
+
+    /** Returns the address at which a program on the same machine reaches a server that is bound to {@code host}. */
+    static String addressOf(String host, String port) {
         if (WILDCARD_HOSTS.contains(host)) {
             return "127.0.0.1:" + port;
         }
@@ -261,7 +286,8 @@ public final class Ctl {
         return tokenFile != null || configured.isEmpty() ? tokenFile : Path.of(configured);
     }
 
-    private String readEnvironmentVariable(String name) {
+    /** Returns the value without surrounding white space, or an empty string if the variable is not set. */
+    String readEnvironmentVariable(String name) {
         return environment.getOrDefault(name, "").strip();
     }
 }

@@ -13,7 +13,9 @@ enum CtlExitCode {
     /** The node rejected the token or the host name, or a proxy or filter denied access. */
     ACCESS_DENIED(4),
     /** The result is incomplete, because a member did not respond or rows were omitted. */
-    INCOMPLETE(5);
+    INCOMPLETE(5),
+    /** The request of {@code ask} may or may not have taken effect. */
+    OUTCOME_UNKNOWN(6);
 
     private final int code;
 

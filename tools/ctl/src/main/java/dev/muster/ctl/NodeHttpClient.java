@@ -1,25 +1,12 @@
 package dev.muster.ctl;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.HttpURLConnection;
-import java.net.URI;
-import java.net.URISyntaxException;
-import java.net.UnknownHostException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -28,19 +15,6 @@ import org.jspecify.annotations.Nullable;
  * server, and never sends a POST request twice.
  */
 final class NodeHttpClient {
-    private static final int MAX_RESPONSE_BYTES = 128 << 20;
-    private static final int MAX_TOKEN_FILE_BYTES = 4096;
-    private static final int MAX_PORT = 65_535;
-
-    /** Parses floating-point numbers as decimals, so that numbers in entity states keep all their digits. */
-    private static final ObjectMapper JSON = new ObjectMapper()
-            .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-            .configure(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES, false);
-
-    static {
-        System.setProperty("sun.net.http.retryPost", "false");
-    }
-
     private final String baseUrl;
     private final @Nullable Path tokenFile;
 
@@ -51,25 +25,8 @@ final class NodeHttpClient {
      *     be omitted
      */
     NodeHttpClient(String url, @Nullable Path tokenFile) {
-        this.baseUrl = normalizeUrl(url.strip());
+        this.baseUrl = Http.normalizeUrl(url.strip(), "--url");
         this.tokenFile = tokenFile;
-    }
-
-    private static String normalizeUrl(String url) {
-        String fullUrl = url.contains("://") ? url : "http://" + url;
-        try {
-            URI uri = new URI(fullUrl);
-            if (fullUrl.matches("(?i)https?://[^?#@]+") && uri.getHost() != null && uri.getPort() <= MAX_PORT) {
-                return fullUrl.replaceFirst("/+$", "");
-            }
-        } catch (URISyntaxException malformed) {
-            // A malformed URL gets the same usage error as an unsupported one, below.
-        }
-        // Do not echo the URL, because it may contain a password.
-        throw new CtlException(
-                CtlExitCode.USAGE_ERROR,
-                "--url must have the form http://HOST:PORT or https://HOST/PATH, without user info, "
-                        + "a query or a fragment");
     }
 
     /**
@@ -77,12 +34,12 @@ final class NodeHttpClient {
      * to the last byte of the response.
      */
     JsonNode send(CtlRequest request, Duration timeout) {
-        String token = request.needsToken() && tokenFile != null ? readToken(tokenFile) : null;
+        String token = request.needsToken() && tokenFile != null ? Http.readToken(tokenFile) : null;
         CtlResponse response = fetchWithTimeout(request, token, timeout);
         // The node needs no token for this request, but a filter in front of it may. Such a request is read-only, so it
         // is safe to repeat.
         if (token == null && tokenFile != null && response.mayRequireLogin() && Files.isReadable(tokenFile)) {
-            token = readToken(tokenFile);
+            token = Http.readToken(tokenFile);
             response = fetchWithTimeout(request, token, timeout);
         }
         if (response.status() == 200 && response.document().isObject()) {
@@ -92,19 +49,14 @@ final class NodeHttpClient {
     }
 
     private CtlResponse fetchWithTimeout(CtlRequest request, @Nullable String token, Duration timeout) {
-        FutureTask<CtlResponse> exchange = new FutureTask<>(() -> executeRequest(request, token, timeout));
-        Thread thread = new Thread(exchange, "muster-ctl-request");
-        thread.setDaemon(true);
-        thread.start();
         try {
-            return exchange.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return Http.callWithin(timeout, () -> executeRequest(request, token, timeout));
         } catch (TimeoutException timedOut) {
             throw new CtlException.ResponseTimeout(baseUrl + " did not respond within " + timeout.toSeconds() + " s; "
                     + (request.method().equals("POST") ? "it may still carry out the command" : "try another node"));
         } catch (ExecutionException failed) {
-            Throwable cause = failed.getCause() == null ? failed : failed.getCause();
-            String reason = cause instanceof UnknownHostException ? "unknown host" : cause.getMessage();
-            throw new CtlException(CtlExitCode.UNAVAILABLE, "request to " + baseUrl + " failed: " + reason);
+            throw new CtlException(
+                    CtlExitCode.UNAVAILABLE, "request to " + baseUrl + " failed: " + Http.reasonOf(failed));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new CtlException.ResponseTimeout("interrupted");
@@ -113,14 +65,8 @@ final class NodeHttpClient {
 
     private CtlResponse executeRequest(CtlRequest request, @Nullable String token, Duration timeout)
             throws IOException {
-        HttpURLConnection http = (HttpURLConnection)
-                URI.create(baseUrl + "/muster/" + request.target()).toURL().openConnection();
-        int socketTimeoutMillis = (int) timeout.multipliedBy(2).toMillis();
-        http.setConnectTimeout(socketTimeoutMillis);
-        http.setReadTimeout(socketTimeoutMillis);
-        http.setInstanceFollowRedirects(false);
+        HttpURLConnection http = Http.open(baseUrl + "/muster/" + request.target(), timeout);
         http.setRequestMethod(request.method());
-        http.setRequestProperty("Accept", "application/json, application/problem+json");
         if (token != null) {
             http.setRequestProperty("Authorization", "Bearer " + token);
         }
@@ -129,47 +75,11 @@ final class NodeHttpClient {
             http.setDoOutput(true); // Sends Content-Length: 0, which some proxies require.
         }
         int status = http.getResponseCode();
-        try (InputStream body = status < 400 ? http.getInputStream() : http.getErrorStream()) {
-            byte[] bytes = body == null ? new byte[0] : body.readNBytes(MAX_RESPONSE_BYTES + 1);
-            if (bytes.length > MAX_RESPONSE_BYTES) {
-                throw new IOException("the response is larger than " + (MAX_RESPONSE_BYTES >> 20) + " MiB");
-            }
-            return new CtlResponse(
-                    status,
-                    parseJson(bytes),
-                    header(http, "Content-Type"),
-                    header(http, "Location"),
-                    header(http, "Server"));
-        }
-    }
-
-    private static JsonNode parseJson(byte[] bytes) {
-        try {
-            return JSON.readTree(bytes);
-        } catch (IOException notJson) {
-            return MissingNode.getInstance();
-        }
-    }
-
-    private static String header(HttpURLConnection http, String name) {
-        return Objects.requireNonNullElse(http.getHeaderField(name), "");
-    }
-
-    private static String readToken(Path file) {
-        try (InputStream in = Files.newInputStream(file)) {
-            String token = new String(in.readNBytes(MAX_TOKEN_FILE_BYTES), StandardCharsets.UTF_8)
-                    .replace("\uFEFF", "")
-                    .strip();
-            if (!token.matches("[!-~]+")) {
-                throw new CtlException(
-                        CtlExitCode.USAGE_ERROR,
-                        "the token file " + file + " must contain a single word of printable ASCII characters");
-            }
-            return token;
-        } catch (NoSuchFileException missing) {
-            throw new CtlException(CtlExitCode.USAGE_ERROR, "the token file " + file + " does not exist");
-        } catch (IOException unreadable) {
-            throw new CtlException(CtlExitCode.USAGE_ERROR, "cannot read the token file " + file + ": " + unreadable);
-        }
+        return new CtlResponse(
+                status,
+                Http.parseJson(Http.readBody(http)),
+                Http.header(http, "Content-Type"),
+                Http.header(http, "Location"),
+                Http.header(http, "Server"));
     }
 }

@@ -3,8 +3,10 @@ package dev.muster.ctl;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.ByteArrayInputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,9 +20,17 @@ record CtlRun(int code, String out, String err) {
     }
 
     static CtlRun in(Map<String, String> environment, String... arguments) {
+        return withInput("", environment, arguments);
+    }
+
+    static CtlRun withInput(String input, Map<String, String> environment, String... arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int code = Ctl.run(environment, new Terminal(new PrintWriter(out), new PrintWriter(err), true), arguments);
+        int code = Ctl.run(
+                environment,
+                new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
+                new Terminal(new PrintWriter(out), new PrintWriter(err), true),
+                arguments);
         return new CtlRun(code, out.toString(), err.toString());
     }
 

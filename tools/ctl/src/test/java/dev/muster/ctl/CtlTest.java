@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
@@ -123,7 +124,14 @@ class CtlTest {
         body = "{\"rows\":[{\"id\":" + new ObjectMapper().writeValueAsString(HARMFUL) + "}]}";
         StringWriter out = new StringWriter();
 
-        Ctl.run(Map.of(), new Terminal(new PrintWriter(out), new PrintWriter(out), false), "hot", "--json", "-u", url);
+        Ctl.run(
+                Map.of(),
+                InputStream.nullInputStream(),
+                new Terminal(new PrintWriter(out), new PrintWriter(out), false),
+                "hot",
+                "--json",
+                "-u",
+                url);
 
         assertThat(out.toString().strip()).matches("[ -~]*");
         assertThat(new CtlRun(0, out.toString(), "").column("id")).containsExactly(HARMFUL);

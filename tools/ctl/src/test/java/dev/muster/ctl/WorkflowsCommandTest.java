@@ -12,6 +12,7 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowStatus.Phase;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -198,6 +199,7 @@ class WorkflowsCommandTest {
         };
         int code = Ctl.run(
                 Map.of("MUSTERCTL_URL", node.webAddress().toString(), "MUSTERCTL_TOKEN_FILE", Shop.TOKEN.toString()),
+                InputStream.nullInputStream(),
                 new Terminal(new PrintWriter(out), new PrintWriter(new StringWriter()), true),
                 "workflows undo Sleeper --step first --concurrency 1".split(" ", -1));
 
