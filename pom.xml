@@ -42,6 +42,7 @@
     <module>packaging/postgresql</module>
     <module>packaging/cassandra</module>
     <module>packaging/archetype</module>
+    <module>integrations/client</module>
     <module>integrations/micrometer</module>
     <module>integrations/spring</module>
     <module>tools/ctl</module>
@@ -185,6 +186,11 @@
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-client</artifactId>
+        <version>${revision}</version>
       </dependency>
       <dependency>
         <groupId>dev.muster</groupId>

@@ -1,0 +1,165 @@
+package dev.muster.client;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.WriteFailed;
+import dev.muster.sharding.json.ProblemType;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Set;
+
+/** The failure of one attempt: what it means for a retry, and the exception that reports it. */
+record Failure(Kind kind, RuntimeException exception) {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String PROBLEM_PREFIX = "urn:muster:problem:";
+
+    /** The statuses with which a gateway refuses a request instead of forwarding it. */
+    private static final Set<Integer> GATEWAY_REFUSALS =
+            Set.of(301, 302, 307, 308, 400, 401, 403, 404, 405, 407, 413, 414, 415, 431);
+
+    enum Kind {
+        /** Not applied, because the URL cannot serve calls now. */
+        UNAVAILABLE,
+        /** Not applied, because a queue is full. */
+        OVERLOADED,
+        /** Not applied, but a node of another release may expose the request. */
+        NOT_EXPOSED,
+        /** The outcome is unknown, because no node responded. */
+        NO_RESPONSE,
+        /** The outcome is unknown, as a node has reported. */
+        UNCONFIRMED,
+        /** Final, and says nothing about earlier attempts. */
+        FINAL,
+        /** Final, and the entity's answer for all attempts with the key. */
+        FINAL_FOR_KEY;
+
+        boolean isAmbiguous() {
+            return this == NO_RESPONSE || this == UNCONFIRMED;
+        }
+
+        boolean isFinal() {
+            return this == FINAL || this == FINAL_FOR_KEY;
+        }
+
+        boolean blamesUrl() {
+            return this == UNAVAILABLE || this == NO_RESPONSE;
+        }
+    }
+
+    /**
+     * Classifies what can go wrong with one attempt.
+     *
+     * @param waited the time since the first attempt
+     */
+    record Classifier(Target target, String url, Duration waited) {
+        Failure ofException(Throwable cause, boolean mayHaveArrived) {
+            if (cause instanceof Exchange.TooLargeException) {
+                return new Failure(
+                        Kind.FINAL, new UnserializableMessage(target + " has run, but " + cause.getMessage()));
+            }
+            Failure failure = mayHaveArrived
+                    ? unknown(Kind.NO_RESPONSE, "gave no response (" + cause + ")")
+                    : new Failure(Kind.UNAVAILABLE, new NotOwner(notApplied("could not be reached (" + cause + ")")));
+            failure.exception.initCause(cause);
+            return failure;
+        }
+
+        /** Classifies a response that is not a reply. */
+        Failure ofResponse(Exchange.Response response) {
+            int status = response.status();
+            JsonNode problem = response.mediaType().equals("application/problem+json")
+                    ? parse(response.body())
+                    : MissingNode.getInstance();
+            if (isFromNode(problem)) {
+                return ofProblem(problem);
+            }
+            String clause = "returned status " + status + ", which did not come from Muster's HTTP API";
+            if (status == 429) {
+                return new Failure(Kind.OVERLOADED, new Overloaded(notApplied(clause)));
+            } else if (GATEWAY_REFUSALS.contains(status)) {
+                return new Failure(
+                        status == 404 ? Kind.NOT_EXPOSED : Kind.FINAL,
+                        new CallRefused(notApplied(clause), status, "", ""));
+            }
+            return unknown(Kind.NO_RESPONSE, clause);
+        }
+
+        /** Classifies the {@code failed} event of a watch. */
+        Failure ofFailedEvent(byte[] data) {
+            JsonNode problem = parse(data);
+            return isFromNode(problem) ? ofProblem(problem) : unknown(Kind.NO_RESPONSE, "sent a malformed failure");
+        }
+
+        private Failure ofProblem(JsonNode problem) {
+            String uri = problem.path("type").asText();
+            String detail = problem.path("detail").asText();
+            int status = problem.path("status").asInt();
+            String clause = "returned " + status + " " + uri.substring(PROBLEM_PREFIX.length()) + ": " + detail;
+            String message = target + " failed: " + url + " " + clause;
+            ProblemType type = Arrays.stream(ProblemType.values())
+                    .filter(candidate -> candidate.uri().equals(uri))
+                    .findAny()
+                    .orElse(null);
+            // A later release may add types, so the document's outcome decides, not the type.
+            if (!problem.path("outcome").asText().equals("not-applied")) {
+                if (type == ProblemType.KEY_EXPIRED) {
+                    return new Failure(Kind.FINAL_FOR_KEY, new RequestForgotten(message));
+                } else if (type == ProblemType.ENTITY_FAILED) {
+                    return new Failure(Kind.FINAL, new EntityFailed(message));
+                } else if (type == ProblemType.UNSERIALIZABLE) {
+                    return new Failure(Kind.FINAL, new UnserializableMessage(message));
+                } else if (type == ProblemType.WRITE_FAILED) {
+                    return new Failure(Kind.UNCONFIRMED, new WriteFailed(message));
+                }
+                return unknown(Kind.UNCONFIRMED, clause);
+            } else if (type == ProblemType.REJECTED) {
+                return new Failure(Kind.FINAL_FOR_KEY, new RequestRejected(detail));
+            } else if (type == ProblemType.KEY_REUSED) {
+                return new Failure(Kind.FINAL, new RequestRejected(detail));
+            } else if (status == 429) {
+                return new Failure(Kind.OVERLOADED, new Overloaded(notApplied(clause)));
+            } else if (status == 503 || status == 408) {
+                return new Failure(Kind.UNAVAILABLE, new NotOwner(notApplied(clause)));
+            }
+            return new Failure(
+                    type == ProblemType.NOT_EXPOSED ? Kind.NOT_EXPOSED : Kind.FINAL,
+                    new CallRefused(
+                            notApplied(clause),
+                            status,
+                            uri,
+                            problem.path("field").asText()));
+        }
+
+        private Failure unknown(Kind kind, String clause) {
+            return new Failure(
+                    kind,
+                    new AskTimeout(new AskTimeout.Circumstances(
+                            target.entityName(), target.requestName(), waited, "unknown", null, url + " " + clause)));
+        }
+
+        private String notApplied(String clause) {
+            return target + " had no effect: " + url + " " + clause;
+        }
+
+        private static boolean isFromNode(JsonNode problem) {
+            return problem.path("type").asText().startsWith(PROBLEM_PREFIX);
+        }
+
+        private static JsonNode parse(byte[] json) {
+            try {
+                return JSON.readTree(json);
+            } catch (IOException malformed) {
+                return MissingNode.getInstance();
+            }
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package dev.muster.client;
+
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.json.InvalidJsonException;
+import dev.muster.sharding.json.RequestJson;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
+
+/** One kind of request to one entity. */
+record Target(RequestJson json, String id) {
+    private static final HexFormat HEX = HexFormat.of().withUpperCase();
+
+    String path() {
+        // Proxies remove the segments "." and "..".
+        String idSegment = id.equals(".") || id.equals("..") ? id.replace(".", "%2E") : escape(id);
+        return "/entities/" + escape(json.typeName()) + "/" + idSegment + "/" + escape(json.name());
+    }
+
+    String entityName() {
+        return json.typeName() + " [" + id + "]";
+    }
+
+    String requestName() {
+        return json.typeName() + "." + json.name();
+    }
+
+    /** Throws {@link UnserializableMessage} if the reply is not a value of the request's reply type. */
+    @Nullable
+    Object readReply(byte[] reply) {
+        try {
+            return json.readReply(reply);
+        } catch (InvalidJsonException invalid) {
+            throw new UnserializableMessage(
+                    this + " has run, but its reply cannot be decoded: " + invalid.getMessage(), invalid);
+        }
+    }
+
+    /** Percent-encodes everything but the unreserved characters of RFC 3986. */
+    static String escape(String text) {
+        StringBuilder escaped = new StringBuilder();
+        for (byte next : text.getBytes(StandardCharsets.UTF_8)) {
+            if (next > 0 && (Character.isLetterOrDigit(next) || "-._~".indexOf(next) >= 0)) {
+                escaped.append((char) next);
+            } else {
+                escaped.append('%').append(HEX.toHexDigits(next));
+            }
+        }
+        return escaped.toString();
+    }
+
+    @Override
+    public String toString() {
+        return json.name() + " to " + entityName();
+    }
+}
