@@ -66,6 +66,16 @@ final class CompletionMetadata {
             "2m",
             "description",
             "How long a client may accept no data before its stream of server-sent events is ended.");
+    private static final Map<String, Object> API_PREFIX_PROPERTY = Map.of(
+            "name",
+            "spring.muster.api.path-prefix",
+            "type",
+            PropertyType.TEXT.javaType(),
+            "defaultValue",
+            "",
+            "description",
+            "The path, such as /api, under which the application's web server serves the node's HTTP API.");
+
     private static final Map<String, List<String>> VALUE_HINTS = new TreeMap<>(Map.of(
             "muster.profile", List.of("local", "lan"),
             "muster.store", List.of("sqlite", "postgresql", "cassandra"),
@@ -81,7 +91,8 @@ final class CompletionMetadata {
                 PROBLEM_DETAILS_PROPERTY,
                 TOPICS_PROPERTY,
                 KEEP_ALIVE_PROPERTY,
-                STALL_TIMEOUT_PROPERTY));
+                STALL_TIMEOUT_PROPERTY,
+                API_PREFIX_PROPERTY));
         ReferenceDefaults.settingsUnder("muster", defaults)
                 .forEach((key, value) -> properties.add(Map.of(
                         "name", key,

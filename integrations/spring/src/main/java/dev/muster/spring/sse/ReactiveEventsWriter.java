@@ -27,7 +27,7 @@ import reactor.core.publisher.Sinks;
  * Writes {@link ServerSentEvents} for WebFlux. As a message writer, it also serves those inside a {@code Mono}, a
  * {@code ResponseEntity} or a {@code ServerResponse}.
  */
-final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentEvents>, WebFluxConfigurer {
+public final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentEvents>, WebFluxConfigurer {
     private final ClientStreams streams;
 
     ReactiveEventsWriter(ClientStreams streams) {
@@ -57,7 +57,7 @@ final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentEvents>,
             @Nullable MediaType mediaType,
             ReactiveHttpOutputMessage message,
             Map<String, Object> hints) {
-        return Mono.from(body).flatMap(source -> write(source.open(null), message));
+        return Mono.from(body).flatMap(source -> send(source.open(null), message));
     }
 
     @Override
@@ -70,10 +70,11 @@ final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentEvents>,
             ServerHttpResponse response,
             Map<String, Object> hints) {
         String lastEventId = request.getHeaders().getFirst(ClientStreams.LAST_EVENT_ID);
-        return Mono.from(body).flatMap(source -> write(source.open(lastEventId), response));
+        return Mono.from(body).flatMap(source -> send(source.open(lastEventId), response));
     }
 
-    private Mono<Void> write(Flow.Publisher<ServerSentEvent> events, ReactiveHttpOutputMessage response) {
+    /** Streams events as the body of a response. */
+    public Mono<Void> send(Flow.Publisher<ServerSentEvent> events, ReactiveHttpOutputMessage response) {
         ClientStreams.HEADERS.forEach(response.getHeaders()::set);
         response.getHeaders().setContentType(new MediaType(MediaType.TEXT_EVENT_STREAM, UTF_8));
         Sinks.Empty<Void> aborted = Sinks.empty();

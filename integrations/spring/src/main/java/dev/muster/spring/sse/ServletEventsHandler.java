@@ -31,7 +31,7 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
  *
  * <p>Spring consults asynchronous handlers before the one for {@code @ResponseBody}, which would write JSON.
  */
-final class ServletEventsHandler implements AsyncHandlerMethodReturnValueHandler, WebMvcConfigurer {
+public final class ServletEventsHandler implements AsyncHandlerMethodReturnValueHandler, WebMvcConfigurer {
     private static final long NO_TIMEOUT = -1;
 
     private final ClientStreams streams;
@@ -65,15 +65,27 @@ final class ServletEventsHandler implements AsyncHandlerMethodReturnValueHandler
         if (!(bodyOf(value) instanceof ServerSentEvents source)) {
             return;
         }
-        HttpServletRequest request = requireNonNull(webRequest.getNativeRequest(HttpServletRequest.class));
         HttpServletResponse response = requireNonNull(webRequest.getNativeResponse(HttpServletResponse.class));
-        Flow.Publisher<ServerSentEvent> events = source.open(request.getHeader(ClientStreams.LAST_EVENT_ID));
-
         ClientStreams.HEADERS.forEach(response::setHeader);
         if (value instanceof ResponseEntity<?> entity) {
             response.setStatus(entity.getStatusCode().value());
             entity.getHeaders().forEach((name, values) -> values.forEach(each -> response.addHeader(name, each)));
         }
+        send(source, webRequest, container);
+    }
+
+    /**
+     * Streams events as the body of a response whose status and headers are set. When the stream ends, the request is
+     * dispatched again with a null result.
+     *
+     * @param processingContext what Spring keeps for that dispatch
+     */
+    public void send(ServerSentEvents source, NativeWebRequest webRequest, Object... processingContext)
+            throws Exception {
+        HttpServletRequest request = requireNonNull(webRequest.getNativeRequest(HttpServletRequest.class));
+        HttpServletResponse response = requireNonNull(webRequest.getNativeResponse(HttpServletResponse.class));
+        Flow.Publisher<ServerSentEvent> events = source.open(request.getHeader(ClientStreams.LAST_EVENT_ID));
+
         response.setContentType(MediaType.TEXT_EVENT_STREAM_VALUE);
         response.setCharacterEncoding("UTF-8");
         if (request.getMethod().equals("HEAD")) {
@@ -81,7 +93,7 @@ final class ServletEventsHandler implements AsyncHandlerMethodReturnValueHandler
         }
         ShallowEtagHeaderFilter.disableContentCaching(request);
         ServletConnection connection = new ServletConnection(response.getOutputStream(), events);
-        WebAsyncUtils.getAsyncManager(webRequest).startDeferredResultProcessing(connection.result, container);
+        WebAsyncUtils.getAsyncManager(webRequest).startDeferredResultProcessing(connection.result, processingContext);
         // Commit on this thread, so that filters that add headers, like Spring Security's, do not race with an event.
         response.flushBuffer();
         connection.listen();

@@ -16,6 +16,7 @@ import org.springframework.util.FileSystemUtils;
  */
 final class TestNode implements NodeCustomizer, DisposableBean {
     private static final Map<String, Object> ISOLATION_SETTINGS = Map.of(
+            "muster.api.port", -1,
             "muster.cluster-name", "test",
             "muster.discovery.method", "seeds",
             "muster.downing.strategy", "keep-majority",

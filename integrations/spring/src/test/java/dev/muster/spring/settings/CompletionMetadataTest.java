@@ -26,7 +26,8 @@ class CompletionMetadataTest {
             "spring.muster.problem-details.enabled",
             "spring.muster.topics.enabled",
             "spring.muster.sse.keep-alive",
-            "spring.muster.sse.stall-timeout");
+            "spring.muster.sse.stall-timeout",
+            "spring.muster.api.path-prefix");
     private static final Config REFERENCE = ConfigFactory.parseResources("reference.conf")
             .resolve(ConfigResolveOptions.noSystem().setAllowUnresolved(true))
             .withOnlyPath("muster");
@@ -53,7 +54,8 @@ class CompletionMetadataTest {
                         "muster.swim.profile",
                         "muster.persistence.sqlite.readers",
                         "muster.persistence.postgresql.url",
-                        "muster.once.most");
+                        "muster.once.most",
+                        "muster.api.max-body");
     }
 
     @Test

@@ -1,0 +1,124 @@
+package dev.muster.spring.api;
+
+import static java.util.Objects.requireNonNullElse;
+
+import dev.muster.runtime.api.ApiHandler;
+import dev.muster.runtime.api.ApiRequest;
+import dev.muster.runtime.api.ApiResponse;
+import dev.muster.runtime.api.Caller;
+import dev.muster.runtime.web.ServerSentEvents;
+import dev.muster.spring.sse.ReactiveEventsWriter;
+import java.io.ByteArrayOutputStream;
+import java.security.Principal;
+import java.util.Optional;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.Ordered;
+import org.springframework.core.io.buffer.DataBuffer;
+import org.springframework.core.io.buffer.DataBufferUtils;
+import org.springframework.http.server.reactive.ServerHttpRequest;
+import org.springframework.http.server.reactive.ServerHttpResponse;
+import org.springframework.http.server.reactive.SslInfo;
+import org.springframework.web.cors.reactive.CorsUtils;
+import org.springframework.web.reactive.HandlerMapping;
+import org.springframework.web.server.ServerWebExchange;
+import org.springframework.web.server.WebHandler;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+
+/** Adapts WebFlux to an {@link ApiHandler}. */
+final class ReactiveApiMapping implements HandlerMapping, Ordered {
+    private static final WebHandler ALREADY_SERVED = exchange -> Mono.empty();
+
+    private final ApiMount mount;
+    private final ReactiveEventsWriter eventsWriter;
+    private final ApplicationContext context;
+
+    ReactiveApiMapping(ApiMount mount, ReactiveEventsWriter eventsWriter, ApplicationContext context) {
+        this.mount = mount;
+        this.eventsWriter = eventsWriter;
+        this.context = context;
+    }
+
+    @Override
+    public int getOrder() {
+        return ApiMount.MAPPING_ORDER;
+    }
+
+    @Override
+    public Mono<Object> getHandler(ServerWebExchange exchange) {
+        ApiHandler api = mount.handler();
+        String path = mount.toApiPath(
+                exchange.getRequest().getPath().pathWithinApplication().value());
+        // A separate management port has a child context, whose dispatcher also consults the mappings of its parent.
+        if (api == null || path == null || !context.equals(exchange.getApplicationContext())) {
+            return Mono.empty();
+        }
+        WebHandler handler = filteredExchange -> serve(api, path, filteredExchange);
+        // For a preflight request, the dispatcher looks up the handler but never calls it.
+        return CorsUtils.isPreFlightRequest(exchange.getRequest())
+                ? handler.handle(exchange).thenReturn(ALREADY_SERVED)
+                : Mono.just(handler);
+    }
+
+    private Mono<Void> serve(ApiHandler api, String path, ServerWebExchange exchange) {
+        ServerHttpRequest request = exchange.getRequest();
+        String query = requireNonNullElse(request.getURI().getRawQuery(), "");
+        return readCaller(exchange)
+                .zipWith(
+                        readBody(request, api.maxBodyBytes()),
+                        (caller, body) -> new ApiRequest(request.getMethod().name(), path, query, caller, body))
+                .flatMap(call -> Mono.fromFuture(api.handle(call).toCompletableFuture(), true))
+                // The application's filters take part in the write, and must not run on an entity thread.
+                .publishOn(Schedulers.parallel())
+                .flatMap(reply -> write(reply, exchange.getResponse()));
+    }
+
+    private static Mono<Caller> readCaller(ServerWebExchange exchange) {
+        ServerHttpRequest request = exchange.getRequest();
+        SslInfo tls = request.getSslInfo();
+        Mono<Optional<Principal>> principal = exchange.<Principal>getPrincipal().singleOptional();
+        return ReactivePeers.current()
+                .zipWith(
+                        principal,
+                        (peer, user) -> peer.toCaller(
+                                ReactivePeers.headersOf(request, name -> true),
+                                user.orElse(null),
+                                tls == null ? null : tls.getPeerCertificates()));
+    }
+
+    private static Mono<byte[]> readBody(ServerHttpRequest request, int maxBodyBytes) {
+        long length = request.getHeaders().getContentLength();
+        if (ConsumedBodies.isForm(request.getHeaders().getFirst("Content-Type"), length)) {
+            return Mono.just(ConsumedBodies.placeholder());
+        }
+        return DataBufferUtils.takeUntilByteCount(request.getBody(), maxBodyBytes + 1L)
+                .collect(ByteArrayOutputStream::new, ReactiveApiMapping::appendAndRelease)
+                .map(body -> ConsumedBodies.replaceIfConsumed(body.toByteArray(), length));
+    }
+
+    private static void appendAndRelease(ByteArrayOutputStream body, DataBuffer buffer) {
+        byte[] bytes = new byte[buffer.readableByteCount()];
+        buffer.read(bytes);
+        DataBufferUtils.release(buffer);
+        body.writeBytes(bytes);
+    }
+
+    private Mono<Void> write(ApiResponse reply, ServerHttpResponse response) {
+        response.setRawStatusCode(reply.status());
+        reply.headers().forEach((name, value) -> {
+            if (name.equals("Vary")) {
+                response.getHeaders().add(name, value);
+            } else {
+                response.getHeaders().set(name, value);
+            }
+        });
+        ServerSentEvents events = reply.events();
+        if (events != null) {
+            return eventsWriter.send(events.open(null), response);
+        } else if (reply.body().length == 0) {
+            return response.setComplete();
+        }
+        response.getHeaders().setContentLength(reply.body().length);
+        return response.writeWith(Mono.just(response.bufferFactory().wrap(reply.body())));
+    }
+}

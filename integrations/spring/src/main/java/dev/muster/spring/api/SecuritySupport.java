@@ -1,0 +1,33 @@
+package dev.muster.spring.api;
+
+import jakarta.servlet.http.HttpServletRequest;
+import java.security.Principal;
+import org.springframework.security.authentication.AnonymousAuthenticationToken;
+import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.security.web.context.RequestAttributeSecurityContextRepository;
+import org.springframework.util.ClassUtils;
+
+/** The adapters' use of Spring Security, which need not be on the class path. */
+final class SecuritySupport {
+    private static final boolean IS_PRESENT = ClassUtils.isPresent(
+            "org.springframework.security.web.SecurityFilterChain", SecuritySupport.class.getClassLoader());
+
+    private SecuritySupport() {}
+
+    /** WebFlux reports the placeholder for an anonymous user as a principal. */
+    static boolean isAnonymous(Principal principal) {
+        return IS_PRESENT && principal instanceof AnonymousAuthenticationToken;
+    }
+
+    /**
+     * Keeps the caller authenticated for the dispatch that writes the response. Hand-written token filters usually skip
+     * that dispatch, and Spring Security would then answer 401 or 403 to a request that has taken effect.
+     */
+    static void keepAuthentication(HttpServletRequest request) {
+        if (IS_PRESENT && request.getUserPrincipal() != null) {
+            request.setAttribute(
+                    RequestAttributeSecurityContextRepository.DEFAULT_REQUEST_ATTR_NAME,
+                    SecurityContextHolder.getContext());
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package dev.muster.spring.api;
+
+import static java.util.Objects.requireNonNullElse;
+
+import dev.muster.runtime.api.ApiHandler;
+import dev.muster.runtime.api.ApiProblem;
+import dev.muster.runtime.api.ApiRequest;
+import dev.muster.runtime.api.ApiResponse;
+import dev.muster.runtime.api.Caller;
+import dev.muster.runtime.web.ServerSentEvents;
+import dev.muster.sharding.json.ProblemType;
+import dev.muster.spring.sse.ServletEventsHandler;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.Ordered;
+import org.springframework.http.server.RequestPath;
+import org.springframework.web.HttpRequestHandler;
+import org.springframework.web.context.request.async.AsyncWebRequest;
+import org.springframework.web.context.request.async.DeferredResult;
+import org.springframework.web.context.request.async.WebAsyncManager;
+import org.springframework.web.context.request.async.WebAsyncUtils;
+import org.springframework.web.servlet.HandlerExecutionChain;
+import org.springframework.web.servlet.HandlerMapping;
+import org.springframework.web.util.ServletRequestPathUtils;
+
+/**
+ * Adapts Spring MVC to an {@link ApiHandler}. A separate management port does not consult this mapping.
+ *
+ * <p>A call takes two dispatches, like one to a controller that returns a future. The first sends the request and
+ * releases its thread. The reply only schedules the second, so a container thread writes the response, through the
+ * application's filters.
+ */
+final class ServletApiMapping implements HandlerMapping, Ordered {
+    /** The API has its own timeouts, which report the outcome correctly. */
+    private static final long NO_TIMEOUT = -1;
+
+    private static final String CERTIFICATES_ATTRIBUTE = "jakarta.servlet.request.X509Certificate";
+
+    /** For a request that the container ends regardless, as it does when a shutdown runs out of time. */
+    private static final ApiResponse ABANDONED = new ApiProblem(
+                    ProblemType.TIMEOUT,
+                    "The web server stopped waiting for the reply. The request may or may not have taken effect.")
+            .toResponse();
+
+    private final ApiMount mount;
+    private final ServletEventsHandler eventsHandler;
+
+    ServletApiMapping(ApiMount mount, ServletEventsHandler eventsHandler) {
+        this.mount = mount;
+        this.eventsHandler = eventsHandler;
+    }
+
+    @Override
+    public int getOrder() {
+        return ApiMount.MAPPING_ORDER;
+    }
+
+    @Override
+    public @Nullable HandlerExecutionChain getHandler(HttpServletRequest request) {
+        ApiHandler api = mount.handler();
+        if (api == null) {
+            return null;
+        }
+        RequestPath requestPath = ServletRequestPathUtils.hasParsedRequestPath(request)
+                ? ServletRequestPathUtils.getParsedRequestPath(request)
+                : ServletRequestPathUtils.parseAndCache(request);
+        String path = mount.toApiPath(requestPath.pathWithinApplication().value());
+        if (path == null) {
+            return null;
+        }
+        HttpRequestHandler handler = (filteredRequest, response) -> serve(api, path, filteredRequest, response);
+        return new HandlerExecutionChain(handler);
+    }
+
+    private void serve(ApiHandler api, String path, HttpServletRequest request, HttpServletResponse response)
+            throws IOException, ServletException {
+        WebAsyncManager async = WebAsyncUtils.getAsyncManager(request);
+        AsyncWebRequest webRequest = WebAsyncUtils.createAsyncWebRequest(request, response);
+        async.setAsyncWebRequest(webRequest);
+        try {
+            if (async.hasConcurrentResult()) {
+                resume(async, webRequest, response);
+                return;
+            }
+            SecuritySupport.keepAuthentication(request);
+            CompletableFuture<ApiResponse> reply =
+                    api.handle(read(request, path, api.maxBodyBytes())).toCompletableFuture();
+            if (reply.isDone() || !request.isAsyncSupported()) {
+                write(reply.join(), webRequest, response);
+                return;
+            }
+            DeferredResult<ApiResponse> result = new DeferredResult<>(NO_TIMEOUT, ABANDONED);
+            async.startDeferredResultProcessing(result);
+            Object unused = reply.thenAccept(result::setResult);
+        } catch (IOException | RuntimeException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new ServletException("Failed to start the asynchronous processing of a call to the HTTP API", e);
+        }
+    }
+
+    /** The result is a response, the failure of the connection, or null at the end of an event stream. */
+    private void resume(WebAsyncManager async, AsyncWebRequest webRequest, HttpServletResponse response)
+            throws Exception {
+        Object result = async.getConcurrentResult();
+        async.clearConcurrentResult();
+        if (result != null && !response.isCommitted()) {
+            write(result instanceof ApiResponse reply ? reply : ABANDONED, webRequest, response);
+        }
+    }
+
+    private static ApiRequest read(HttpServletRequest request, String path, int maxBodyBytes) throws IOException {
+        Caller caller = ServletPeers.of(request)
+                .toCaller(ServletPeers.headersOf(request, name -> true), request.getUserPrincipal(), (X509Certificate[])
+                        request.getAttribute(CERTIFICATES_ATTRIBUTE));
+        long length = request.getContentLengthLong();
+        byte[] body = ConsumedBodies.isForm(request.getContentType(), length)
+                ? ConsumedBodies.placeholder()
+                : ConsumedBodies.replaceIfConsumed(request.getInputStream().readNBytes(maxBodyBytes + 1), length);
+        return new ApiRequest(
+                request.getMethod(), path, requireNonNullElse(request.getQueryString(), ""), caller, body);
+    }
+
+    private void write(ApiResponse reply, AsyncWebRequest webRequest, HttpServletResponse response) throws Exception {
+        response.setStatus(reply.status());
+        reply.headers().forEach((name, value) -> {
+            if (name.equals("Vary")) {
+                response.addHeader(name, value);
+            } else {
+                response.setHeader(name, value);
+            }
+        });
+        ServerSentEvents events = reply.events();
+        if (events != null) {
+            eventsHandler.send(events, webRequest);
+        } else if (reply.body().length > 0) {
+            response.setContentLength(reply.body().length);
+            response.getOutputStream().write(reply.body());
+        }
+    }
+}
