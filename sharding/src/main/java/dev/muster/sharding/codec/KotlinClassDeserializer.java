@@ -81,7 +81,12 @@ final class KotlinClassDeserializer extends JsonDeserializer<Object> implements 
             if (index == null) {
                 context.handleUnknownProperty(in, this, type.getRawClass(), name);
             } else if (!isNull) {
-                arguments[index] = deserializers.get(index).deserialize(in, context);
+                try {
+                    arguments[index] = deserializers.get(index).deserialize(in, context);
+                } catch (JsonMappingException failure) {
+                    failure.prependPath(type.getRawClass(), name);
+                    throw failure;
+                }
                 missing.clear(index);
             } else if (acceptsNull(components.get(index))) {
                 arguments[index] = deserializers.get(index).getNullValue(context);

@@ -27,6 +27,7 @@ import org.apache.pekko.protobufv3.internal.UnknownFieldSet;
  */
 record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealedSubclasses) {
     private static final int CLASS_FLAGS = 1;
+    private static final int CLASS_TYPE_PARAMETER = 5;
     private static final int CLASS_CONSTRUCTOR = 8;
     private static final int CLASS_SEALED_SUBCLASS = 16;
     private static final int CLASS_TYPE_TABLE = 30;
@@ -37,8 +38,13 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
     private static final int PARAMETER_NAME = 2;
     private static final int PARAMETER_TYPE = 3;
     private static final int PARAMETER_TYPE_ID = 5;
+    private static final int TYPE_ARGUMENT = 2;
     private static final int TYPE_NULLABLE = 3;
     private static final int TYPE_CLASS_NAME = 6;
+    private static final int TYPE_PARAMETER_REFERENCE = 7;
+    private static final int TYPE_PARAMETER_ID = 1;
+    private static final int ARGUMENT_TYPE = 2;
+    private static final int ARGUMENT_TYPE_ID = 3;
 
     private static final int MODALITY_MASK = 3 << 4;
     private static final int MODALITY_SEALED = 3 << 4;
@@ -80,7 +86,7 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
      * @param className the binary name of its declared class; empty for a built-in type or a type parameter
      * @param isNullable also true for a type parameter, whose argument may be nullable
      */
-    record Parameter(String name, String className, boolean isNullable, boolean hasDefault) {}
+    record Parameter(String name, String className, boolean isNullable, boolean hasDefault, Nullability nullability) {}
 
     static KotlinMetadata of(Class<?> type) {
         return CACHE.get(type);
@@ -154,16 +160,41 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
 
     private static Parameter parseParameter(UnknownFieldSet parameter, UnknownFieldSet owner, String[] strings)
             throws IOException {
-        UnknownFieldSet type = parameter.hasField(PARAMETER_TYPE)
-                ? readMessageFields(parameter, PARAMETER_TYPE).get(0)
-                : readMessageFields(readMessageFields(owner, CLASS_TYPE_TABLE).get(0), TYPE_TABLE_TYPE)
-                        .get(readIntField(parameter, PARAMETER_TYPE_ID));
+        UnknownFieldSet type = readType(parameter, PARAMETER_TYPE, PARAMETER_TYPE_ID, owner);
         boolean isClass = type.hasField(TYPE_CLASS_NAME);
         return new Parameter(
                 strings[readIntField(parameter, PARAMETER_NAME)],
                 isClass ? toBinaryName(strings[readIntField(type, TYPE_CLASS_NAME)]) : "",
                 !isClass || readIntField(type, TYPE_NULLABLE) != 0,
-                (readIntField(parameter, PARAMETER_FLAGS) & HAS_DEFAULT) != 0);
+                (readIntField(parameter, PARAMETER_FLAGS) & HAS_DEFAULT) != 0,
+                parseNullability(type, owner));
+    }
+
+    /** A type is either stored in place or referenced by its index in the class's type table. */
+    private static UnknownFieldSet readType(UnknownFieldSet message, int typeField, int idField, UnknownFieldSet owner)
+            throws IOException {
+        return message.hasField(typeField)
+                ? readMessageFields(message, typeField).get(0)
+                : readMessageFields(readMessageFields(owner, CLASS_TYPE_TABLE).get(0), TYPE_TABLE_TYPE)
+                        .get(readIntField(message, idField));
+    }
+
+    private static Nullability parseNullability(UnknownFieldSet type, UnknownFieldSet owner) throws IOException {
+        List<Nullability> arguments = new ArrayList<>();
+        for (UnknownFieldSet argument : readMessageFields(type, TYPE_ARGUMENT)) {
+            boolean isStar = !argument.hasField(ARGUMENT_TYPE) && !argument.hasField(ARGUMENT_TYPE_ID);
+            arguments.add(
+                    isStar
+                            ? Nullability.NONE
+                            : parseNullability(readType(argument, ARGUMENT_TYPE, ARGUMENT_TYPE_ID, owner), owner));
+        }
+        int typeParameter = type.hasField(TYPE_PARAMETER_REFERENCE)
+                ? readMessageFields(owner, CLASS_TYPE_PARAMETER).stream()
+                        .map(parameter -> readIntField(parameter, TYPE_PARAMETER_ID))
+                        .toList()
+                        .indexOf(readIntField(type, TYPE_PARAMETER_REFERENCE))
+                : -1;
+        return new Nullability(readIntField(type, TYPE_NULLABLE) != 0, List.copyOf(arguments), typeParameter);
     }
 
     /** Converts {@code La/Outer$Inner;} or {@code a/Outer.Inner} to {@code a.Outer$Inner}. */

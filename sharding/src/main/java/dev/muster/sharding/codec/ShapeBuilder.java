@@ -3,11 +3,7 @@ package dev.muster.sharding.codec;
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.schema.ValueShape;
 import dev.muster.sharding.schema.ValueShape.Scalar;
-import java.lang.annotation.Annotation;
 import java.lang.invoke.MethodType;
-import java.lang.reflect.AnnotatedArrayType;
-import java.lang.reflect.AnnotatedParameterizedType;
-import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -18,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /** Builds the {@link ValueShape} of a type that {@link SchemaDescriber} accepts. */
 final class ShapeBuilder {
@@ -39,7 +34,7 @@ final class ShapeBuilder {
             Map.entry(UUID.class, Scalar.UUID),
             Map.entry(byte[].class, Scalar.BYTES));
 
-    private final Map<JavaType, ValueShape> namedShapes = new HashMap<>();
+    private final Map<String, ValueShape> namedShapes = new HashMap<>();
 
     private ShapeBuilder() {}
 
@@ -50,25 +45,24 @@ final class ShapeBuilder {
      */
     static ValueShape shapeOf(JavaType type, String location) {
         new SchemaDescriber("").describe(type, location);
-        return new ShapeBuilder().build(type, null);
+        return new ShapeBuilder().build(type, Nullability.NONE);
     }
 
-    /** Builds a shape; {@code declared} is the type as written in a record, with its annotations, if that is known. */
-    private ValueShape build(JavaType type, @Nullable AnnotatedType declared) {
-        ValueShape shape = buildIgnoringAnnotations(type, declared);
-        return declared != null && hasNullable(declared.getAnnotations()) ? orNull(shape) : shape;
+    private ValueShape build(JavaType type, Nullability declared) {
+        ValueShape shape = buildNonNull(type, declared);
+        return declared.isNullable() ? orNull(shape) : shape;
     }
 
-    private ValueShape buildIgnoringAnnotations(JavaType type, @Nullable AnnotatedType declared) {
+    private ValueShape buildNonNull(JavaType type, Nullability declared) {
         Class<?> raw = MethodType.methodType(type.getRawClass()).wrap().returnType();
         Scalar scalar = KotlinClass.isUnit(raw) ? Scalar.VOID : SCALARS.get(raw);
         JavaType wrapped = SchemaDescriber.wrappedType(type);
         if (scalar != null) {
             return scalar;
         } else if (TextValueCodecs.supportedTypes().contains(raw)) {
-            return new ValueShape.Text(raw, TextValueCodecs.validatorOf(raw));
+            return new ValueShape.Text(raw, TextValueCodecs.parserOf(raw));
         } else if (wrapped != null) {
-            ValueShape content = build(wrapped, lastTypeArgument(declared));
+            ValueShape content = build(wrapped, declared.content());
             return OptionalModule.isOptional(raw) ? orNull(content) : content;
         } else if (raw.isEnum()) {
             List<String> constants = Arrays.stream(raw.getEnumConstants())
@@ -77,58 +71,60 @@ final class ShapeBuilder {
             return new ValueShape.Enumeration(WireNames.nameOf(raw), raw, constants);
         } else if (type.isMapLikeType()) {
             return new ValueShape.Dictionary(
-                    build(type.getKeyType(), null), build(type.getContentType(), lastTypeArgument(declared)));
+                    build(type.getKeyType(), Nullability.NONE), build(type.getContentType(), declared.content()));
         } else if (type.isContainerType()) {
             return new ValueShape.Sequence(
-                    build(type.getContentType(), lastTypeArgument(declared)), Set.class.isAssignableFrom(raw));
+                    build(type.getContentType(), declared.content()), Set.class.isAssignableFrom(raw));
         }
-        ValueShape known = namedShapes.get(type);
-        return known != null ? known : Component.isRecordLike(raw) ? buildStruct(type) : buildUnion(type);
+        String identity = type.toCanonical() + declared.describeArguments();
+        ValueShape known = namedShapes.get(identity);
+        if (known != null) {
+            return known;
+        }
+        return Component.isRecordLike(raw)
+                ? buildStruct(type, declared, identity)
+                : buildUnion(type, declared, identity);
     }
 
-    private ValueShape buildStruct(JavaType type) {
+    private ValueShape buildStruct(JavaType type, Nullability declared, String identity) {
         Class<?> raw = type.getRawClass();
         Map<String, ValueShape.Property> properties = new LinkedHashMap<>();
-        ValueShape struct = new ValueShape.Struct(WireNames.nameOf(raw), type.toCanonical(), properties);
-        namedShapes.put(type, struct);
+        ValueShape struct = new ValueShape.Struct(WireNames.nameOf(raw), identity, properties);
+        namedShapes.put(identity, struct);
         for (Component component : Component.listOf(raw)) {
             Method accessor = component.accessor();
-            ValueShape shape =
-                    build(component.resolveType(type), accessor == null ? null : accessor.getAnnotatedReturnType());
-            if (component.presence() == Component.Presence.NULLABLE
-                    || (accessor != null && hasNullable(accessor.getAnnotations()))) {
-                shape = orNull(shape);
+            JavaType componentType = component.resolveType(type);
+            ValueShape.Property property;
+            if (accessor == null) {
+                KotlinMetadata.Parameter parameter =
+                        KotlinMetadata.of(raw).parameters().get(properties.size());
+                property = new ValueShape.Property(
+                        build(componentType, parameter.nullability().resolve(declared)), parameter.hasDefault());
+            } else {
+                ValueShape shape = build(
+                        componentType,
+                        Nullability.of(accessor.getAnnotatedReturnType()).resolve(declared));
+                property = new ValueShape.Property(
+                        Nullability.hasNullable(accessor.getAnnotations()) ? orNull(shape) : shape, false);
             }
-            boolean hasDefault = accessor == null && KotlinClass.of(raw).hasDefault(properties.size());
-            properties.put(WireNames.nameOf(component), new ValueShape.Property(shape, hasDefault));
+            properties.put(WireNames.nameOf(component), property);
         }
         return struct;
     }
 
-    private ValueShape buildUnion(JavaType type) {
+    /** A generic subtype passes the type parameters of the sealed type on unchanged. */
+    private ValueShape buildUnion(JavaType type, Nullability declared, String identity) {
         Map<String, ValueShape> variants = new LinkedHashMap<>();
-        ValueShape union = new ValueShape.Union(WireNames.nameOf(type.getRawClass()), type.toCanonical(), variants);
-        namedShapes.put(type, union);
+        ValueShape union = new ValueShape.Union(WireNames.nameOf(type.getRawClass()), identity, variants);
+        namedShapes.put(identity, union);
         for (Class<?> leaf : WireNames.leafSubtypes(type.getRawClass())) {
             variants.put(
-                    WireNames.nameOf(leaf), build(WireCodec.typeFactory().constructSpecializedType(type, leaf), null));
+                    WireNames.nameOf(leaf),
+                    buildNonNull(
+                            WireCodec.typeFactory().constructSpecializedType(type, leaf),
+                            leaf.getTypeParameters().length == 0 ? Nullability.NONE : declared));
         }
         return union;
-    }
-
-    /** Returns the declaration of an array's or collection's element, a map's value or an optional's content. */
-    private static @Nullable AnnotatedType lastTypeArgument(@Nullable AnnotatedType declared) {
-        if (declared instanceof AnnotatedParameterizedType generic) {
-            AnnotatedType[] arguments = generic.getAnnotatedActualTypeArguments();
-            return arguments.length == 0 ? null : arguments[arguments.length - 1];
-        }
-        return declared instanceof AnnotatedArrayType array ? array.getAnnotatedGenericComponentType() : null;
-    }
-
-    private static boolean hasNullable(Annotation[] annotations) {
-        return Arrays.stream(annotations)
-                .anyMatch(annotation ->
-                        annotation.annotationType().getSimpleName().equals("Nullable"));
     }
 
     private static ValueShape orNull(ValueShape shape) {

@@ -31,9 +31,9 @@ import java.util.Currency;
 import java.util.IllformedLocaleException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -72,20 +72,24 @@ final class TextValueCodecs {
         return FORMATS.stream().map(TextFormat::type).collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Returns a test of whether a text is a value of one of the supported types. */
-    static Predicate<String> validatorOf(Class<?> type) {
+    /** Returns a parser for one of the supported types. It accepts only values that can also be encoded. */
+    static Function<String, Optional<Object>> parserOf(Class<?> type) {
         TextFormat<?> format = FORMATS.stream()
                 .filter(candidate -> candidate.type() == type)
                 .findFirst()
                 .orElseThrow();
-        return text -> {
-            try {
-                Object unused = format.parser().apply(text);
-                return true;
-            } catch (DateTimeException | IllegalArgumentException | IllformedLocaleException malformed) {
-                return false;
-            }
-        };
+        return text -> parseIfValid(format, text);
+    }
+
+    private static <T> Optional<Object> parseIfValid(TextFormat<T> format, String text) {
+        try {
+            T value = format.parser().apply(text);
+            return value.equals(format.parser().apply(format.formatter().apply(value)))
+                    ? Optional.of(value)
+                    : Optional.empty();
+        } catch (RuntimeException malformed) { // Period.parse, for one, also throws ArithmeticException.
+            return Optional.empty();
+        }
     }
 
     static void registerAll(SimpleModule module) {

@@ -1,5 +1,7 @@
 package dev.muster.sharding.json;
 
+import org.jspecify.annotations.Nullable;
+
 /** Indicates that a JSON document is malformed or is not a value of the expected type. The message is safe to return to its sender. */
 public final class InvalidJsonException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -7,7 +9,12 @@ public final class InvalidJsonException extends RuntimeException {
     private final String field;
 
     InvalidJsonException(JsonPath path, String problem) {
-        super((path.isRoot() ? "the body" : path) + " " + problem, null, false, false);
+        this(path, problem, null);
+    }
+
+    /** The cause is what the application's code threw; it is not meant for the sender. */
+    InvalidJsonException(JsonPath path, String problem, @Nullable Throwable cause) {
+        super((path.isRoot() ? "the body" : path) + " " + problem, cause, false, false);
         this.field = path.toString();
     }
 

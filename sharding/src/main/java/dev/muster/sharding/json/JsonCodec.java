@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.codec.KotlinInitBlocks;
 import dev.muster.sharding.codec.TypeCodec;
 import dev.muster.sharding.schema.ValueShape;
 import java.util.Map;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A record is an object. A component may be null or omitted only if it is an {@code Optional} or is annotated
- *       with {@code @Nullable}; in Kotlin, it may be null if it is nullable, and omitted if it also has a default.
+ *       with {@code @Nullable}; in Kotlin, if it is nullable. A Kotlin property with a default may be omitted.
  *   <li>A subtype of a sealed type has its name in the property {@code "@type"}. If the subtype is an enum, the
  *       constant is in the property {@code "value"}.
  *   <li>A {@code long} or {@code BigInteger} is written as a number if JavaScript can represent it exactly, and
@@ -54,10 +55,12 @@ public final class JsonCodec {
 
     private final TypeCodec codec;
     private final ValueShape shape;
+    private final KotlinInitBlocks initBlocks;
 
     JsonCodec(TypeCodec codec) {
         this.codec = codec;
         this.shape = codec.buildShape();
+        this.initBlocks = new KotlinInitBlocks(codec);
     }
 
     /** Returns a valid text of a type, for messages and schemas. */
@@ -76,7 +79,16 @@ public final class JsonCodec {
 
     /** Decodes a request, which must match the type exactly. Throws {@link InvalidJsonException} if it does not. */
     Object readStrictly(byte[] json) {
-        return Objects.requireNonNull(decode(JsonToCbor.convert(shape, JsonTree.parse(json, MAX_REQUEST_DEPTH), true)));
+        Object value = decode(JsonToCbor.convert(shape, JsonTree.parse(json, MAX_REQUEST_DEPTH), true));
+        if (value == null) {
+            throw new InvalidJsonException(JsonPath.ROOT, "must not be null");
+        }
+        try {
+            initBlocks.run(value);
+        } catch (JsonMappingException refused) {
+            throw invalidValue(refused);
+        }
+        return value;
     }
 
     /** Decodes a reply, which may have unknown or missing components because it may come from another release. */
@@ -85,29 +97,31 @@ public final class JsonCodec {
         return decode(JsonToCbor.convert(shape, JsonTree.parse(json, MAX_REPLY_DEPTH), false));
     }
 
-    /** Runs the constructors of the records, which may refuse their arguments. */
+    /** Runs the application's constructors, and the methods that sets and maps call, which may throw anything. */
     private @Nullable Object decode(Cbor encoded) {
         try {
             return codec.decode(encoded);
-        } catch (UnserializableMessage failure) {
-            JsonPath path = JsonPath.ROOT;
-            if (failure.getCause() instanceof JsonMappingException mapping) {
-                for (JsonMappingException.Reference step : mapping.getPath()) {
-                    path = step.getFieldName() == null
-                            ? path.element(step.getIndex())
-                            : path.property(step.getFieldName());
-                }
-            }
-            throw invalidValue(path, failure);
+        } catch (OutOfMemoryError notTheSendersFault) {
+            throw notTheSendersFault;
+        } catch (Throwable thrown) {
+            throw invalidValue(thrown);
         }
     }
 
     /** Only the message of an {@link IllegalArgumentException} is meant for the caller; others may reveal internals. */
-    static InvalidJsonException invalidValue(JsonPath path, UnserializableMessage failure) {
+    static InvalidJsonException invalidValue(Throwable thrown) {
         Throwable cause =
-                failure.getCause() instanceof JsonMappingException mapping ? mapping.getCause() : failure.getCause();
+                thrown instanceof UnserializableMessage && thrown.getCause() != null ? thrown.getCause() : thrown;
+        JsonPath path = JsonPath.ROOT;
+        if (cause instanceof JsonMappingException mapping) {
+            for (JsonMappingException.Reference step : mapping.getPath()) {
+                path = step.getFieldName() == null ? path.element(step.getIndex()) : path.property(step.getFieldName());
+            }
+            cause = mapping.getCause();
+        }
         String reason = cause instanceof IllegalArgumentException ? cause.getMessage() : null;
-        return new InvalidJsonException(
-                path, "is not valid" + (reason == null ? "" : ": " + Unicode.abbreviate(reason, MAX_REASON_CHARS)));
+        return reason == null
+                ? new InvalidJsonException(path, "is not valid", thrown)
+                : new InvalidJsonException(path, "is not valid: " + Unicode.abbreviate(reason, MAX_REASON_CHARS));
     }
 }

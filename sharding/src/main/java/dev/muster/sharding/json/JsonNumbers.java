@@ -15,6 +15,9 @@ final class JsonNumbers {
     /** Arithmetic on a number such as {@code 1e999999999} would occupy an entity for hours. */
     private static final int MAX_SCALE = 1000;
 
+    /** An exponent must not turn a few characters into a large integer. This still covers 128 bits. */
+    private static final int MAX_INTEGER_EXPONENT = 40;
+
     private static final Pattern NUMBER = Pattern.compile("-?(?:0|[1-9][0-9]*+)(?:\\.[0-9]++)?(?:[eE][+-]?[0-9]++)?");
     private static final Set<String> NON_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
@@ -31,7 +34,7 @@ final class JsonNumbers {
         if (type != Scalar.LONG && !(value instanceof JsonTree.NumberText)) {
             throw JsonTree.wrongType(path, "an integer", value);
         }
-        BigInteger integer = toBigInteger(value, path);
+        BigInteger integer = requireInteger(parse(value, "an integer", path), path);
         if (integer.bitLength() >= Long.SIZE || integer.longValue() > max || integer.longValue() < -max - 1) {
             throw new InvalidJsonException(path, "must be between " + (-max - 1) + " and " + max);
         }
@@ -39,8 +42,16 @@ final class JsonNumbers {
     }
 
     static BigInteger toBigInteger(@Nullable Object value, JsonPath path) {
+        BigDecimal number = parse(value, "an integer", path);
+        if (number.scale() < -MAX_INTEGER_EXPONENT) {
+            throw new InvalidJsonException(path, "must be written in full, without such a large exponent");
+        }
+        return requireInteger(number, path);
+    }
+
+    private static BigInteger requireInteger(BigDecimal number, JsonPath path) {
         try {
-            return parse(value, "an integer", path).toBigIntegerExact();
+            return number.toBigIntegerExact();
         } catch (ArithmeticException hasFraction) {
             throw new InvalidJsonException(path, "must be an integer, had a fraction");
         }

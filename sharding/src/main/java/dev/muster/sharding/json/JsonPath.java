@@ -33,6 +33,7 @@ record JsonPath(@Nullable JsonPath parent, @Nullable String name, int index) {
         } else if (name == null) {
             return parent + "[" + index + "]";
         }
-        return (parent.isRoot() ? "" : parent + ".") + Unicode.abbreviate(name, MAX_NAME_CHARS);
+        return (parent.isRoot() ? "" : parent + ".")
+                + (name.isEmpty() ? "\"\"" : Unicode.abbreviate(name, MAX_NAME_CHARS));
     }
 }

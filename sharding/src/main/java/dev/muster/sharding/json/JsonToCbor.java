@@ -9,8 +9,11 @@ import dev.muster.sharding.schema.ValueShape.Scalar;
 import dev.muster.sharding.schema.ValueShape.Union;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.math.BigInteger;
+import java.net.URI;
 import java.util.Base64;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,16 +24,30 @@ import org.jspecify.annotations.Nullable;
 
 /** Validates a {@link JsonTree} against a shape, and writes it in the encoding that nodes exchange. It runs no user code. */
 final class JsonToCbor {
-    /** A set of records is a hash table whose collisions the sender controls, so building one can take quadratic time. */
-    private static final int MAX_STRUCTURED_SET_ELEMENTS = 10_000;
+    /**
+     * The sender controls the collisions in a hash table, and Java's tables defend against them only for keys such as
+     * strings and numbers. Building another kind can take quadratic time, so the large ones share this limit.
+     */
+    private static final int MAX_HASHED_ENTRIES = 10_000;
+
+    private static final int MAX_SMALL_TABLE_ENTRIES = 100;
+
+    /** Jackson keeps thousands of the map keys that it has decoded in a symbol table that outlives the request. */
+    private static final int MAX_KEY_CHARS = 1000;
+
+    /** The JDK caches locales, and parses them in more than linear time. Only a URI needs more characters. */
+    private static final int MAX_TEXT_CHARS = 200;
 
     private static final int MAX_NAMES_IN_MESSAGE = 20;
+    private static final Pattern INTEGER_KEY = Pattern.compile("0|-?[1-9][0-9]{0,18}");
     private static final Pattern UUID_TEXT = Pattern.compile("\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
     private final JsonGenerator out;
 
     /** False for a reply, which may come from another release, and in which Java allows any reference to be null. */
     private final boolean isStrict;
+
+    private int hashedEntries;
 
     private JsonToCbor(JsonGenerator out, boolean isStrict) {
         this.out = out;
@@ -119,7 +136,7 @@ final class JsonToCbor {
         } else if (shape instanceof ValueShape.Enumeration choice
                 && !choice.constants().contains(text)) {
             throw new InvalidJsonException(path, "must be one of " + listNames(choice.constants()));
-        } else if (shape instanceof ValueShape.Text format && !format.isValid().test(text)) {
+        } else if (shape instanceof ValueShape.Text format && !isValid(format, text)) {
             throw new InvalidJsonException(
                     path,
                     "must be a valid " + format.type().getSimpleName() + ", such as " + JsonCodec.exampleOf(format));
@@ -127,15 +144,32 @@ final class JsonToCbor {
         return text;
     }
 
+    private static boolean isValid(ValueShape.Text format, String text) {
+        return (format.type() == URI.class || text.length() <= MAX_TEXT_CHARS)
+                && format.parser().apply(text).isPresent();
+    }
+
+    private void countHashedEntries(ValueShape key, int count, JsonPath path) {
+        if (isStrict
+                && count > MAX_SMALL_TABLE_ENTRIES
+                && !(key instanceof Scalar)
+                && !(key instanceof ValueShape.Enumeration)) {
+            hashedEntries += count;
+            if (hashedEntries > MAX_HASHED_ENTRIES) {
+                throw new InvalidJsonException(
+                        path,
+                        "has too many entries; the large sets and maps of a request may have " + MAX_HASHED_ENTRIES
+                                + " in total, unless their keys are strings, numbers, UUIDs or enums");
+            }
+        }
+    }
+
     private void writeSequence(ValueShape.Sequence sequence, @Nullable Object value, JsonPath path) throws IOException {
         if (!(value instanceof List<?> elements)) {
             throw JsonTree.wrongType(path, "an array", value);
         }
-        if (isStrict
-                && sequence.isSet()
-                && !(sequence.element() instanceof Scalar)
-                && elements.size() > MAX_STRUCTURED_SET_ELEMENTS) {
-            throw new InvalidJsonException(path, "must have at most " + MAX_STRUCTURED_SET_ELEMENTS + " elements");
+        if (sequence.isSet()) {
+            countHashedEntries(sequence.element(), elements.size(), path);
         }
         out.writeStartArray();
         for (int index = 0; index < elements.size(); index++) {
@@ -146,23 +180,37 @@ final class JsonToCbor {
 
     private void writeDictionary(ValueShape.Dictionary dictionary, Map<String, @Nullable Object> entries, JsonPath path)
             throws IOException {
+        countHashedEntries(dictionary.key(), entries.size(), path);
+        Set<Object> keys = new HashSet<>();
         out.writeStartObject();
         for (Map.Entry<String, @Nullable Object> entry : entries.entrySet()) {
             JsonPath entryPath = path.property(entry.getKey());
-            out.writeFieldName(requireKey(dictionary.key(), entry.getKey(), entryPath));
+            if (!keys.add(parseKey(dictionary.key(), entry.getKey(), entryPath))) {
+                throw new InvalidJsonException(entryPath, "is another spelling of an earlier key");
+            }
+            out.writeFieldName(entry.getKey());
             write(dictionary.value(), entry.getValue(), entryPath);
         }
         out.writeEndObject();
     }
 
-    private static String requireKey(ValueShape shape, String key, JsonPath path) {
-        if (shape != Scalar.INT && shape != Scalar.LONG) {
-            return requireText(shape, key, path);
+    /** Validates a map key, and returns an object that is equal for all spellings of it. */
+    private Object parseKey(ValueShape shape, String key, JsonPath path) {
+        if (isStrict && key.length() > MAX_KEY_CHARS) {
+            throw new InvalidJsonException(path, "must have a key of at most " + MAX_KEY_CHARS + " characters");
+        } else if (shape == Scalar.INT || shape == Scalar.LONG) {
+            return requireIntegerKey(shape == Scalar.INT ? Integer.SIZE : Long.SIZE, key, path);
         }
-        long number = JsonNumbers.toLong(Scalar.LONG, key, path);
-        if (!key.equals(Long.toString(number)) || (shape == Scalar.INT && number != (int) number)) {
-            throw new InvalidJsonException(
-                    path, "must have " + (shape == Scalar.INT ? "a 32" : "a 64") + "-bit integer as its key");
+        String text = requireText(shape, key, path);
+        if (shape instanceof ValueShape.Text format) {
+            return format.parser().apply(text).orElseThrow();
+        }
+        return shape == Scalar.UUID ? UUID.fromString(text) : text;
+    }
+
+    private static String requireIntegerKey(int bits, String key, JsonPath path) {
+        if (!INTEGER_KEY.matcher(key).matches() || new BigInteger(key).bitLength() >= bits) {
+            throw new InvalidJsonException(path, "must have a " + bits + "-bit integer as its key");
         }
         return key;
     }

@@ -27,6 +27,7 @@ public final class RequestJson {
     private final Class<?> requestClass;
     private final JsonCodec body;
     private final JsonCodec reply;
+    private final TypeCodec handledCodec;
 
     /** Converts a legacy version to the version that has the handler; null if this is that version. */
     private final @Nullable UnaryOperator<Object> upcast;
@@ -41,6 +42,7 @@ public final class RequestJson {
         this.body = new JsonCodec(
                 version == WORKFLOW_START ? TypeCodec.ofPlan(entityClass) : TypeCodec.ofRequest(entityClass, version));
         this.reply = new JsonCodec(TypeCodec.ofReply(entityClass, handled));
+        this.handledCodec = TypeCodec.ofRequest(entityClass, handled);
         this.upcast = upcast;
     }
 
@@ -108,7 +110,7 @@ public final class RequestJson {
         try {
             return (Request<?, ?>) (upcast == null ? value : upcast.apply(value));
         } catch (UnserializableMessage refused) {
-            throw JsonCodec.invalidValue(JsonPath.ROOT, refused);
+            throw JsonCodec.invalidValue(refused);
         }
     }
 
@@ -119,6 +121,15 @@ public final class RequestJson {
      */
     public byte[] writeRequest(Request<?, ?> request) {
         return body.write(bodyOf(request), true);
+    }
+
+    /**
+     * Returns how many bytes a request that {@link #readRequest} has returned takes between nodes.
+     *
+     * @throws UnserializableMessage if the request cannot be encoded
+     */
+    public int encodedSize(Request<?, ?> request) {
+        return handledCodec.encode(request).size();
     }
 
     /** Returns the plan if the request starts a workflow, and otherwise the request itself. */

@@ -3,7 +3,8 @@ package dev.muster.sharding.schema;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The structure of a serializable type, as a graph that validators and schema generators can walk without reflection.
@@ -28,8 +29,12 @@ public sealed interface ValueShape {
         BYTES
     }
 
-    /** A JDK value type that is encoded as its standard text, such as {@code Instant}. */
-    record Text(Class<?> type, Predicate<String> isValid) implements ValueShape {}
+    /**
+     * A JDK value type that is encoded as its standard text, such as {@code Instant}.
+     *
+     * @param parser returns the value of a text, or an empty value if the text is not valid
+     */
+    record Text(Class<?> type, Function<String, Optional<Object>> parser) implements ValueShape {}
 
     /** An enum, with the names of its constants. */
     record Enumeration(String name, Class<?> type, List<String> constants) implements ValueShape {}
