@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /** Uses every feature of the client, and nothing that is missing from its run-time class path. */
@@ -58,6 +59,22 @@ public final class OutsideProgram {
                 .urls(url)
                 .askTimeout(Duration.ofMinutes(1))
                 .build()) {
+            return failureOfAsk(client);
+        }
+    }
+
+    /** Asks a client that is at its limit, because the server never responds, and then one that is closed. */
+    public static List<String> failuresOfUnsentCalls(String url) {
+        MusterClient client =
+                MusterClient.builder().urls(url).maxPendingCalls(1).build();
+        CompletionStage<Long> unused = client.entity(Counter.class, "c").ask(new Counter.Get(), Duration.ofHours(1));
+        String atLimit = failureOfAsk(client);
+        client.close();
+        return List.of(atLimit, failureOfAsk(client));
+    }
+
+    private static String failureOfAsk(MusterClient client) {
+        try {
             return "replied " + client.entity(Counter.class, "c").await(new Counter.Get());
         } catch (RuntimeException e) {
             return e.getClass().getSimpleName();

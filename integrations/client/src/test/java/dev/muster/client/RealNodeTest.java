@@ -10,19 +10,24 @@ import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.RequestRejected;
+import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class RealNodeTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -43,13 +48,6 @@ class RealNodeTest {
 
     private static MusterClient.Builder builder() {
         return MusterClient.builder().urls(node.apiAddress()).askTimeout(PATIENCE);
-    }
-
-    @Test
-    void every_kind_of_entity_can_be_called() throws Exception {
-        assertThat(OutsideProgram.callEveryKind(node.apiAddress().toString()))
-                .containsExactly(
-                        "plain true", "void null", "durable 2", "event sourced 3", "status NEW", "end DONE", "watch 2");
     }
 
     @ParameterizedTest
@@ -103,6 +101,17 @@ class RealNodeTest {
                 .isInstanceOfSatisfying(
                         CallRefused.class,
                         refused -> assertThat(refused.field()).isEqualTo("value"));
+    }
+
+    @Test
+    void a_request_above_the_limit_of_the_node_is_refused() {
+        Shop.Order large =
+                new Shop.Order(List.of(), Optional.of("x".repeat(3 << 20)), Instant.EPOCH, 1, BigDecimal.ONE);
+
+        assertThatThrownBy(() -> client.entity(Mirror.class, "m").await(new Mirror.Echo(large)))
+                .isInstanceOfSatisfying(
+                        CallRefused.class,
+                        refused -> assertThat(refused.status()).isEqualTo(413));
     }
 
     @Test
