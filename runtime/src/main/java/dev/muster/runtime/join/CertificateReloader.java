@@ -2,9 +2,10 @@ package dev.muster.runtime.join;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.StartFailure;
-import dev.muster.runtime.TlsSettings;
 import java.time.Duration;
 import java.time.Instant;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.dispatch.Dispatchers;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -20,9 +21,10 @@ final class CertificateReloader {
     /** Long enough for an operator who reads the logs only once a week. */
     private static final Duration EXPIRY_WARNING_PERIOD = Duration.ofDays(14);
 
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration WARNING_INTERVAL = Duration.ofDays(1);
 
-    private final TlsSettings tls;
+    private final TlsFiles tls;
     private volatile TlsStores stores;
     private TlsStores.FileSnapshot lastContents;
     private boolean isEvaluated = true;
@@ -39,10 +41,21 @@ final class CertificateReloader {
      *
      * @throws StartFailure if they cannot be opened
      */
-    CertificateReloader(TlsSettings tls) {
+    CertificateReloader(TlsFiles tls) {
         this.tls = tls;
         this.lastContents = TlsStores.FileSnapshot.readConsistently(tls);
         this.stores = new TlsStores(lastContents, tls.password().get());
+    }
+
+    /** Polls now, and then every second until the actor system terminates. */
+    void startPolling(ActorSystem system) {
+        poll(Instant.now());
+        system.scheduler()
+                .scheduleWithFixedDelay(
+                        POLL_INTERVAL,
+                        POLL_INTERVAL,
+                        () -> poll(Instant.now()),
+                        system.dispatchers().lookup(Dispatchers.DefaultBlockingDispatcherId()));
     }
 
     /** Returns the stores for new connections. */
@@ -88,7 +101,8 @@ final class CertificateReloader {
                 candidate.certificate().getSubjectX500Principal(),
                 candidate.certificate().getSerialNumber().toString(16),
                 candidate.expiry());
-        if (now.isBefore(previous.expiry())
+        if (tls.role() == TlsRole.NODE
+                && now.isBefore(previous.expiry())
                 && candidate.findHandshakeFailure(previous).isPresent()) {
             LOG.warn("The new and the previous TLS stores do not trust each other, so this node cannot open "
                     + "new connections to nodes that still have the previous ones; install the new stores on "
@@ -105,7 +119,8 @@ final class CertificateReloader {
         boolean isExpired = !now.isBefore(expiry);
         nextWarning = isExpired || tomorrow.isBefore(expiry) ? tomorrow : expiry;
         LOG.warn(
-                "The certificate in [{}] {} at [{}], after which other nodes reject this node; " + "replace the file",
+                "The certificate in [{}] {} at [{}], after which " + tls.role().peers()
+                        + " reject this node; replace the file",
                 stores.certificateFile(),
                 isExpired ? "expired" : "expires",
                 expiry);

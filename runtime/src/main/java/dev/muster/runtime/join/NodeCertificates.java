@@ -1,7 +1,6 @@
 package dev.muster.runtime.join;
 
 import dev.muster.runtime.TlsSettings;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -10,7 +9,6 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
-import org.apache.pekko.dispatch.Dispatchers;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeCertificates implements Extension {
     private static final Id ID = new Id();
-    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     private final ActorSystem system;
     private volatile @Nullable CertificateReloader reloader;
@@ -39,15 +36,9 @@ public final class NodeCertificates implements Extension {
 
     /** Starts polling the files, and returns a supplier of the stores that are currently in use. */
     Supplier<TlsStores> startReloading(TlsSettings tls) {
-        CertificateReloader started = new CertificateReloader(tls);
+        CertificateReloader started = new CertificateReloader(TlsFiles.of(tls));
         reloader = started;
-        started.poll(Instant.now());
-        system.scheduler()
-                .scheduleWithFixedDelay(
-                        POLL_INTERVAL,
-                        POLL_INTERVAL,
-                        () -> started.poll(Instant.now()),
-                        system.dispatchers().lookup(Dispatchers.DefaultBlockingDispatcherId()));
+        started.startPolling(system);
         return started::stores;
     }
 

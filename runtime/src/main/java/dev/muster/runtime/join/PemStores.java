@@ -43,8 +43,8 @@ final class PemStores {
             throw unusableFileFailure(keyFile, e);
         }
         TlsStoreFile source = certificateFile == null ? keyFile : certificateFile;
-        List<X509Certificate> certificates =
-                readCertificates(source, "set muster.tls.certificate to the node's certificate, such as tls.crt");
+        List<X509Certificate> certificates = readCertificates(
+                source, "set " + keyFile.role().setting("certificate") + " to the node's certificate, such as tls.crt");
         X509Certificate leaf = certificates.stream()
                 .filter(certificate -> matchesCertificate(key, certificate))
                 .max(Comparator.comparing(
@@ -173,7 +173,10 @@ final class PemStores {
     }
 
     private static StartFailure unusableFileFailure(TlsStoreFile file, PemException reason) {
+        // The parsers do not know what the file is for, and name the settings of the cluster's TLS.
+        String explanation = String.valueOf(reason.getMessage())
+                .replace(TlsRole.NODE.setting(""), file.role().setting(""));
         return new StartFailure(
-                "cannot use the PEM file " + file.path() + " (" + file.setting() + "): " + reason.getMessage(), reason);
+                "cannot use the PEM file " + file.path() + " (" + file.setting() + "): " + explanation, reason);
     }
 }

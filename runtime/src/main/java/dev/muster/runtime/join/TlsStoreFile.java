@@ -19,15 +19,18 @@ import org.jspecify.annotations.Nullable;
  * @param setting the configuration key that names the file
  * @param content null if the file could not be read
  */
-record TlsStoreFile(String setting, Path path, @Nullable ByteString content) {
+record TlsStoreFile(
+        TlsRole role, String setting, Path path, @Nullable ByteString content) {
     /** About twenty times the size of a bundle of all public authorities. */
     private static final int MAX_FILE_BYTES = 4 << 20;
 
-    static TlsStoreFile read(String setting, Path path) {
+    static TlsStoreFile read(TlsRole role, String name, Path path) {
+        String setting = role.setting(name);
         try (InputStream file = Files.newInputStream(path)) {
-            return new TlsStoreFile(setting, path, ByteString.fromArrayUnsafe(file.readNBytes(MAX_FILE_BYTES + 1)));
+            return new TlsStoreFile(
+                    role, setting, path, ByteString.fromArrayUnsafe(file.readNBytes(MAX_FILE_BYTES + 1)));
         } catch (IOException e) {
-            return new TlsStoreFile(setting, path, null);
+            return new TlsStoreFile(role, setting, path, null);
         }
     }
 
@@ -66,7 +69,7 @@ record TlsStoreFile(String setting, Path path, @Nullable ByteString content) {
             entries = store.size();
         } catch (IOException | GeneralSecurityException | RuntimeException e) {
             String reason = e.getCause() instanceof UnrecoverableKeyException
-                    ? "the password is wrong, or the file is damaged; correct muster.tls.password"
+                    ? "the password is wrong, or the file is damaged; correct " + role.setting("password")
                     : "it is not a PEM, PKCS#12 or JKS file, or a part is missing; correct " + setting;
             throw new StartFailure("cannot open the TLS store " + path + ": " + reason, e);
         }

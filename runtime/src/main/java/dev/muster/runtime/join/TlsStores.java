@@ -29,30 +29,34 @@ import org.jspecify.annotations.Nullable;
 public final class TlsStores {
     private final FileSnapshot fileSnapshot;
     private final KeyManagerFactory keys;
-    private final TrustManagerFactory authorities;
+    private final TrustManager[] authorities;
     /** The certificate chain, starting with the node's own certificate. */
     private final List<X509Certificate> chain;
 
-    /** A snapshot of all files; {@code certificate} is null if the key store has the certificates. */
+    /** A snapshot of all files; a component is null if its path in {@link TlsFiles} is. */
     record FileSnapshot(
+            TlsRole role,
             TlsStoreFile keys,
-            TlsStoreFile authorities,
+            @Nullable TlsStoreFile authorities,
             @Nullable TlsStoreFile certificate) {
         /**
          * Reads the files twice, so that a symbolic link that is swapped in between cannot pair an old key with a new
          * certificate.
          */
-        static FileSnapshot readConsistently(TlsSettings tls) {
-            FileSnapshot first = readOnce(tls);
-            return first.equals(readOnce(tls)) ? first : readOnce(tls);
+        static FileSnapshot readConsistently(TlsFiles files) {
+            FileSnapshot first = readOnce(files);
+            return first.equals(readOnce(files)) ? first : readOnce(files);
         }
 
-        private static FileSnapshot readOnce(TlsSettings tls) {
-            Path certificate = tls.certificate();
+        private static FileSnapshot readOnce(TlsFiles files) {
+            TlsRole role = files.role();
+            Path trustStore = files.trustStore();
+            Path certificate = files.certificate();
             return new FileSnapshot(
-                    TlsStoreFile.read("muster.tls.key-store", tls.keyStore()),
-                    TlsStoreFile.read("muster.tls.trust-store", tls.trustStore()),
-                    certificate == null ? null : TlsStoreFile.read("muster.tls.certificate", certificate));
+                    role,
+                    TlsStoreFile.read(role, "key-store", files.keyStore()),
+                    trustStore == null ? null : TlsStoreFile.read(role, "trust-store", trustStore),
+                    certificate == null ? null : TlsStoreFile.read(role, "certificate", certificate));
         }
     }
 
@@ -63,35 +67,41 @@ public final class TlsStores {
      */
     TlsStores(FileSnapshot fileSnapshot, String password) {
         this.fileSnapshot = fileSnapshot;
+        TlsRole role = fileSnapshot.role();
+        TlsStoreFile trusted = fileSnapshot.authorities();
         boolean isPem = fileSnapshot.keys().isPem();
         if (!isPem && fileSnapshot.certificate() != null) {
-            throw new StartFailure(
-                    "muster.tls.certificate needs a PEM key, but "
-                            + fileSnapshot.keys().path()
-                            + " has no PEM block; correct muster.tls.key-store, or leave muster.tls.certificate empty for PKCS#12 and JKS");
+            throw new StartFailure(role.setting("certificate") + " needs a PEM key, but "
+                    + fileSnapshot.keys().path()
+                    + " has no PEM block; correct " + role.setting("key-store") + ", or leave "
+                    + role.setting("certificate") + " empty for PKCS#12 and JKS");
         }
         try {
             KeyStore store = isPem
                     ? PemStores.buildKeyStore(fileSnapshot.keys(), fileSnapshot.certificate(), password)
                     : fileSnapshot.keys().loadKeyStore(password);
-            this.chain = removeSupersededKeys(store, fileSnapshot.keys().path());
+            this.chain = removeSupersededKeys(store, fileSnapshot.keys());
             this.keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
             keys.init(store, (isPem ? PemStores.ENTRY_PASSWORD : password).toCharArray());
-            TlsStoreFile trusted = fileSnapshot.authorities();
-            this.authorities = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            authorities.init(trusted.isPem() ? PemStores.buildTrustStore(trusted) : trusted.loadKeyStore(password));
+            this.authorities = trusted == null ? new TrustManager[0] : loadAuthorities(trusted, password);
         } catch (UnrecoverableKeyException e) {
             throw new StartFailure(
                     "cannot read the private key in the TLS store "
                             + fileSnapshot.keys().path()
-                            + "; it must have the same password as the store, muster.tls.password",
+                            + "; it must have the same password as the store, " + role.setting("password"),
                     e);
         } catch (GeneralSecurityException e) {
             throw new StartFailure(
-                    "cannot use the TLS stores " + fileSnapshot.keys().path() + " and "
-                            + fileSnapshot.authorities().path() + ": " + e.getMessage(),
+                    "cannot use the TLS stores " + fileSnapshot.keys().path()
+                            + (trusted == null ? "" : " and " + trusted.path()) + ": " + e.getMessage(),
                     e);
         }
+    }
+
+    private static TrustManager[] loadAuthorities(TlsStoreFile file, String password) throws GeneralSecurityException {
+        TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        factory.init(file.isPem() ? PemStores.buildTrustStore(file) : file.loadKeyStore(password));
+        return factory.getTrustManagers();
     }
 
     /**
@@ -100,7 +110,10 @@ public final class TlsStores {
      * @throws StartFailure if a file cannot be read, or other nodes would refuse the certificate
      */
     public static void check(TlsSettings tls) {
-        new TlsStores(FileSnapshot.readConsistently(tls), tls.password().get()).requireUsable(Instant.now());
+        new TlsStores(
+                        FileSnapshot.readConsistently(TlsFiles.of(tls)),
+                        tls.password().get())
+                .requireUsable(Instant.now());
     }
 
     /**
@@ -108,7 +121,7 @@ public final class TlsStores {
      * store, because Java might present any of them, even an expired one. Keys from other issuers are kept, since a
      * peer selects among them by authority.
      */
-    private static List<X509Certificate> removeSupersededKeys(KeyStore store, Path path)
+    private static List<X509Certificate> removeSupersededKeys(KeyStore store, TlsStoreFile file)
             throws GeneralSecurityException {
         List<KeyEntry> found = new ArrayList<>();
         for (String alias : Collections.list(store.aliases())) {
@@ -119,9 +132,10 @@ public final class TlsStores {
         }
         KeyEntry newest = found.stream()
                 .max(Comparator.comparing(keyEntry -> notAfter(keyEntry.certificate())))
-                .orElseThrow(() -> new StartFailure("the TLS store " + path
-                        + " has certificates, but no private key, so other nodes would reject this node; add "
-                        + "the node's key to it, or correct muster.tls.key-store"));
+                .orElseThrow(() -> new StartFailure("the TLS store " + file.path()
+                        + " has certificates, but no private key, so "
+                        + file.role().peers() + " would reject this node; add "
+                        + "the node's key to it, or correct " + file.setting()));
         for (KeyEntry keyEntry : found) {
             if (!keyEntry.equals(newest)
                     && keyEntry.certificate()
@@ -138,12 +152,16 @@ public final class TlsStores {
     private record KeyEntry(String alias, X509Certificate certificate) {}
 
     /**
-     * Checks that two nodes with these files could connect to each other.
+     * Checks that two nodes with these files could connect to each other. Of an API server's certificate, it checks only
+     * the validity period, because the authorities that its clients trust are not known.
      *
      * @throws StartFailure if they could not
      */
     void requireUsable(Instant now) {
         requireWithinValidityPeriod(now);
+        if (fileSnapshot.role() == TlsRole.API) {
+            return;
+        }
         // The handshake skips this check for a certificate that is itself in the trust store.
         CertificateUsage.findMissingPurpose(certificate()).ifPresent(problem -> {
             throw rejectionFailure(": the certificate in " + certificateFile() + " " + problem);
@@ -160,16 +178,16 @@ public final class TlsStores {
     }
 
     private StartFailure rejectionFailure(String explanation) {
-        return new StartFailure(
-                "a node with the trust store " + fileSnapshot.authorities().path() + " would refuse the key in "
-                        + fileSnapshot.keys().path() + explanation);
+        return new StartFailure("a node with the trust store "
+                + Objects.requireNonNull(fileSnapshot.authorities()).path() + " would refuse the key in "
+                + fileSnapshot.keys().path() + explanation);
     }
 
     private void requireWithinValidityPeriod(Instant now) {
         Instant notAfter = notAfter(certificate());
         if (now.isAfter(notAfter)) {
             throw new StartFailure("the certificate in the TLS store " + certificateFile() + " expired at " + notAfter
-                    + ", so other nodes would reject this node; replace it");
+                    + ", so " + fileSnapshot.role().peers() + " would reject this node; replace it");
         }
         Instant notBefore = certificate().getNotBefore().toInstant();
         if (now.isBefore(notBefore)) {
@@ -215,12 +233,16 @@ public final class TlsStores {
                 .path();
     }
 
+    boolean hasTrustStore() {
+        return fileSnapshot.authorities() != null;
+    }
+
     KeyManager[] keyManagers() {
         return keys.getKeyManagers();
     }
 
     TrustManager[] trustManagers() {
-        return authorities.getTrustManagers();
+        return authorities.clone();
     }
 
     private static Instant notAfter(X509Certificate certificate) {

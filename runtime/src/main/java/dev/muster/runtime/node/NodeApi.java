@@ -9,6 +9,7 @@ import dev.muster.runtime.api.ApiDispatcher;
 import dev.muster.runtime.api.ApiHandler;
 import dev.muster.runtime.api.ApiSettings;
 import dev.muster.runtime.api.server.ApiServer;
+import dev.muster.runtime.join.ApiCertificates;
 import dev.muster.runtime.shutdown.ResourceStack;
 import java.io.IOException;
 import java.net.URI;
@@ -44,9 +45,10 @@ public final class NodeApi {
     private void startServer(Node node, ApiDispatcher started, ResourceStack resources) {
         ApiSettings settings = started.settings();
         requireOwnPort(settings.port(), node.settings());
+        ApiCertificates tls = ApiCertificates.start(node.system().classicSystem());
         ApiServer server;
         try {
-            server = resources.add(new ApiServer(settings, started.handler(), null));
+            server = resources.add(new ApiServer(settings, started.handler(), tls == null ? null : tls::createEngine));
         } catch (IOException e) {
             throw new StartFailure(
                     "the HTTP API cannot listen on port " + settings.port() + " on " + settings.host() + " ("
@@ -59,7 +61,8 @@ public final class NodeApi {
             server.awaitDrained();
         });
         HostName host = HostName.of(settings.host());
-        address = URI.create("http://" + (host.isWildcard() ? "localhost" : host.toUriHost()) + ":" + server.port());
+        address = URI.create((tls == null ? "http://" : "https://")
+                + (host.isWildcard() ? "localhost" : host.toUriHost()) + ":" + server.port());
     }
 
     private static void requireOwnPort(int port, NodeSettings settings) {

@@ -54,7 +54,7 @@ class CertificateReloaderTest {
         files = TestCertificates.storesIn(folder);
         Files.write(files.keyStore(), authorities.keyStore("first"));
         Files.write(files.trustStore(), authorities.trustStore("ours"));
-        reloader = new CertificateReloader(files);
+        reloader = new CertificateReloader(TlsFiles.of(files));
         lines.start();
         log.setLevel(Level.WARN);
         log.setAdditive(false);

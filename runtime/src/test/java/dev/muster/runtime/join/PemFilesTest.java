@@ -149,7 +149,7 @@ class PemFilesTest {
 
     @Test
     void a_reload_waits_until_the_key_and_the_certificate_match(@TempDir Path secret) throws Exception {
-        CertificateReloader reloader = new CertificateReloader(mount(secret, "ec"));
+        CertificateReloader reloader = new CertificateReloader(TlsFiles.of(mount(secret, "ec")));
 
         Files.writeString(secret.resolve("tls.crt"), read("rsa.crt"));
         reloader.poll(Instant.now());
@@ -220,7 +220,8 @@ class PemFilesTest {
 
     private static TlsStores open(TlsSettings tls) {
         return new TlsStores(
-                TlsStores.FileSnapshot.readConsistently(tls), tls.password().get());
+                TlsStores.FileSnapshot.readConsistently(TlsFiles.of(tls)),
+                tls.password().get());
     }
 
     private static void issue(String name, String keyType, String options) throws Exception {

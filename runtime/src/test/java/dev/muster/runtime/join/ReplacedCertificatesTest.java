@@ -161,7 +161,8 @@ class ReplacedCertificatesTest {
      * that.
      */
     private static SSLContext context(TlsSettings files) throws Exception {
-        TlsStores stores = new TlsStores(TlsStores.FileSnapshot.readConsistently(files), TestCertificates.PASSWORD);
+        TlsStores stores =
+                new TlsStores(TlsStores.FileSnapshot.readConsistently(TlsFiles.of(files)), TestCertificates.PASSWORD);
         SSLContext context = SSLContext.getInstance("TLSv1.3");
         context.init(stores.keyManagers(), stores.trustManagers(), null);
         return context;

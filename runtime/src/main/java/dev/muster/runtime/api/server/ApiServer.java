@@ -126,8 +126,4 @@ public final class ApiServer implements AutoCloseable {
     public void close() {
         eventLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(FLUSH_TIMEOUT.toMillis());
     }
-
-    Quotas quotas() {
-        return quotas;
-    }
 }

@@ -20,10 +20,6 @@ final class Quota {
         used.addAndGet(-amount);
     }
 
-    long used() {
-        return used.get();
-    }
-
     private boolean fits(long before, long amount) {
         return before == 0 || before + amount <= limit;
     }

@@ -3,10 +3,16 @@ package dev.muster.runtime.api.server;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.DecoderResult;
+import io.netty.handler.codec.http.DefaultLastHttpContent;
+import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpMessage;
 import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.LastHttpContent;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes one request at a time. While its connection is busy, it leaves pipelined requests undecoded and stops reading,
@@ -20,6 +26,7 @@ final class RequestDecoder extends HttpRequestDecoder {
 
     private final Connection connection;
     private boolean isPaused;
+    private @Nullable ChunkSizeGuard chunks;
 
     RequestDecoder(Connection connection) {
         super(new HttpDecoderConfig()
@@ -37,15 +44,33 @@ final class RequestDecoder extends HttpRequestDecoder {
                     input.skipBytes(1); // Some clients end a body with a line break (RFC 9112, section 2.2).
                 } else {
                     connection.beginRequest();
-                    super.decode(context, input, output);
+                    decodePart(context, input, output);
                 }
             }
-            case READING -> super.decode(context, input, output);
+            case READING -> decodePart(context, input, output);
             case HANDLING, WRITING -> {
                 isPaused = true;
                 context.channel().config().setAutoRead(false);
             }
             case WATCHING, CLOSING -> input.skipBytes(input.readableBytes());
+        }
+    }
+
+    private void decodePart(ChannelHandlerContext context, ByteBuf input, List<Object> output) throws Exception {
+        int start = input.readerIndex();
+        super.decode(context, input, output);
+        if (chunks != null && input.forEachByte(start, input.readerIndex() - start, chunks) >= 0) {
+            HttpContent invalid = new DefaultLastHttpContent();
+            invalid.setDecoderResult(DecoderResult.failure(new IllegalArgumentException("ambiguous chunk size")));
+            context.fireChannelRead(invalid); // Overtakes the output, which the connection then discards.
+        }
+        for (int index = 0; index < output.size(); index++) {
+            Object part = output.get(index);
+            if (part instanceof LastHttpContent) {
+                chunks = null;
+            } else if (part instanceof HttpMessage head && HttpUtil.isTransferEncodingChunked(head)) {
+                chunks = new ChunkSizeGuard();
+            }
         }
     }
 
@@ -67,7 +92,6 @@ final class RequestDecoder extends HttpRequestDecoder {
         if (isPaused) {
             context.executor().execute(() -> {
                 isPaused = false;
-                // Entering at the head of the pipeline would pass the empty buffer through TLS, which drops it.
                 try {
                     channelRead(context, Unpooled.EMPTY_BUFFER);
                     discardSomeReadBytes();
