@@ -1,6 +1,7 @@
 package dev.muster.benchmarks;
 
 import dev.muster.benchmarks.activation.ActivationBenchmark;
+import dev.muster.benchmarks.api.ApiBenchmark;
 import dev.muster.benchmarks.balance.BalanceBenchmark;
 import dev.muster.benchmarks.crdt.CrdtBenchmark;
 import dev.muster.benchmarks.delivery.DeliveryBenchmark;
@@ -89,6 +90,7 @@ public final class Bench {
             new Case("delivery", "cost of exactly-once transfers between entities", DeliveryBenchmark::run),
             new Case("reminders", "cost of many pending reminders, and of a restart with them", ReminderBenchmark::run),
             new Case("watch", "latency and fan-out of watches, event feeds and topics", WatchBenchmark::run),
+            new Case("api", "the HTTP API compared with a hand-written Spring MVC controller", ApiBenchmark::run),
             new Case("kit", "seeds that ApplicationKit explores per second", KitBenchmark::run),
             new Case("observation", "overhead of metrics and tracing per ask", ObservationBenchmark::run),
             new Case(
