@@ -7,6 +7,7 @@ import dev.muster.runtime.api.ApiRequest;
 import dev.muster.runtime.api.ApiResponse;
 import dev.muster.runtime.api.Caller;
 import dev.muster.runtime.web.ServerSentEvents;
+import dev.muster.sharding.json.ProblemType;
 import dev.muster.spring.sse.ReactiveEventsWriter;
 import java.io.ByteArrayOutputStream;
 import java.security.Principal;
@@ -63,6 +64,7 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
     private Mono<Void> serve(ApiHandler api, String path, ServerWebExchange exchange) {
         ServerHttpRequest request = exchange.getRequest();
         String query = requireNonNullElse(request.getURI().getRawQuery(), "");
+        ServletUnderWebFlux.setFallbackStatus(exchange.getResponse(), ProblemType.TIMEOUT.status());
         return readCaller(exchange)
                 .zipWith(
                         readBody(request, api.maxBodyBytes()),

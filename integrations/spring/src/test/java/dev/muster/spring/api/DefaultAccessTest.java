@@ -7,7 +7,9 @@ import dev.muster.runtime.Node;
 import dev.muster.spring.NodeCustomizer;
 import dev.muster.spring.api.RunningApi.Stack;
 import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,12 +30,13 @@ class DefaultAccessTest {
     private Path data;
 
     @EnableAutoConfiguration
-    @Import(Counter.class)
+    @Import({Counter.class, Gate.class})
     static class Application {
         @Bean
         @ConditionalOnProperty(name = "shop.api", matchIfMissing = true)
         NodeCustomizer api() {
-            return node -> node.api(api -> api.expose(Counter.class, Counter.GetId.class));
+            return node -> node.api(
+                    api -> api.expose(Counter.class, Counter.GetId.class).expose(Gate.class, Gate.Pass.class));
         }
     }
 
@@ -66,6 +69,23 @@ class DefaultAccessTest {
             assertThat(app.send(getId(app, "a%2Fb"))).startsWith("400 ").doesNotContain("outcome");
             assertThat(app.send(getId(app, "a%5Cb"))).startsWith("400 ").doesNotContain("outcome");
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_call_that_a_shutdown_cuts_short_does_not_look_successful_or_refused(Stack stack) {
+        CompletableFuture<HttpResponse<String>> response;
+        try (RunningApi app = start(stack, "server.shutdown=immediate")) {
+            response = app.sendAsync(
+                    app.post("/entities/Gate/cut" + stack + "/Pass", "").header("Muster-Timeout-Ms", "60000"));
+            RunningApi.eventually(() -> Gate.WAITING.containsKey("cut" + stack));
+        }
+
+        assertThat(response.thenApply(RunningApi::describe)
+                        .exceptionally(failure -> "disconnected")
+                        .join())
+                .matches("(?s)disconnected|5.. .*")
+                .doesNotContain("not-applied");
     }
 
     @Test

@@ -105,6 +105,14 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    void the_openapi_document_is_under_the_prefix(Stack stack) {
+        assertThat(app(stack).send(app(stack).get("/shop/api/openapi.json").header("Authorization", LOGIN)))
+                .startsWith("200 ")
+                .contains("/entities/Counter/{id}/Add");
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void a_void_reply_has_no_content(Stack stack) {
         assertThat(send(stack, "Counter/void/Reset", "")).isEqualTo("204 ");
     }

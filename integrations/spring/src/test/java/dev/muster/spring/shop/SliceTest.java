@@ -26,6 +26,7 @@ import org.springframework.test.context.bean.override.mockito.MockitoBean;
 @MusterTest
 @TestPropertySource(
         properties = {
+            "muster.api.port=8090",
             "muster.initial-nodes=3",
             "muster.data=target/not-for-tests",
             "muster.store=postgresql",
@@ -86,6 +87,11 @@ class SliceTest {
         assertThat(node.membership().members()).hasSize(1);
         assertThat(node.settings().storage().data().toString()).contains("muster-test-");
         assertThat(node.settings().hosting().shards()).isEqualTo(8);
+    }
+
+    @Test
+    void the_test_node_opens_no_api_port() {
+        assertThat(node.system().settings().config().getInt("muster.api.port")).isEqualTo(-1);
     }
 
     @Test
