@@ -23,7 +23,7 @@ record AccessPolicy(
         boolean allowsAnyCaller,
         Set<String> origins) {
     private static final List<String> PROXY_HEADERS =
-            List.of("Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Real-IP", "Via");
+            List.of("Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP", "Via");
     private static final Pattern PORT = Pattern.compile(":[0-9]*$");
     private static final Pattern HEADER_NAMES = Pattern.compile("[\\w, -]{1,2000}");
 
@@ -58,10 +58,9 @@ record AccessPolicy(
     private static boolean isLocal(Caller caller) {
         return caller.address().filter(InetAddress::isLoopbackAddress).isPresent()
                 && PROXY_HEADERS.stream().allMatch(name -> caller.headers(name).isEmpty())
-                && caller.header("Host")
-                        .map(host ->
-                                HostName.of(PORT.matcher(host).replaceFirst("")).isLoopback())
-                        .orElse(true);
+                && caller.headers("Host").stream()
+                        .allMatch(host ->
+                                HostName.of(PORT.matcher(host).replaceFirst("")).isLoopback());
     }
 
     /** A proxy may replace the Host header, but only the browser itself can set Sec-Fetch-Site. */

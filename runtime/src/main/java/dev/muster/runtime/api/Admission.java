@@ -37,6 +37,10 @@ final class Admission {
         bytes += bodyBytes;
     }
 
+    synchronized int requestsInProgress() {
+        return requests;
+    }
+
     synchronized void release(int bodyBytes) {
         bytes -= bodyBytes;
         if (--requests == 0 && closedReason != null) {

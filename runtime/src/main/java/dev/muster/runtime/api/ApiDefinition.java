@@ -2,6 +2,7 @@ package dev.muster.runtime.api;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.address.HostName;
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.bridge.ExposedRequests;
@@ -13,17 +14,22 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /** A node's HTTP API, validated against its protocol and its settings before anything is opened. Immutable. */
 public final class ApiDefinition {
+    private static final Logger LOG = OneLineLogger.of(ApiDefinition.class);
+
     private final ApiSettings settings;
     private final AccessPolicy access;
+    private final int maxMessageBytes;
     private final Api.Info info;
 
     /** The operations by {@code TYPE/REQUEST}. */
     private final SortedMap<String, Operation> operations = new TreeMap<>();
 
-    private ApiDefinition(Api api, ApiSettings settings, ProtocolTable protocol) {
+    private ApiDefinition(Api api, ApiSettings settings, int maxMessageBytes, ProtocolTable protocol) {
+        this.maxMessageBytes = maxMessageBytes;
         this.settings = settings;
         this.access = api.accessPolicy();
         this.info = api.info();
@@ -59,12 +65,18 @@ public final class ApiDefinition {
     public static @Nullable ApiDefinition create(
             List<Consumer<Api>> declarations, Config config, ProtocolTable protocol) {
         if (declarations.isEmpty()) {
+            String port = String.valueOf(config.getValue("muster.api.port").unwrapped());
+            if (!port.equals("-1")) {
+                LOG.warn(
+                        "muster.api.port is [{}], but nothing listens there, because the application declares no HTTP API. Call api(...) on the node's builder.",
+                        port);
+            }
             return null;
         }
         try {
             Api api = new Api();
             declarations.forEach(declaration -> declaration.accept(api));
-            return new ApiDefinition(api, ApiSettings.read(config), protocol);
+            return new ApiDefinition(api, ApiSettings.read(config), ExposedRequests.maxMessageBytes(config), protocol);
         } catch (RuntimeException e) {
             throw new StartFailure("the HTTP API is not valid: " + e.getMessage(), e);
         }
@@ -84,6 +96,11 @@ public final class ApiDefinition {
 
     Api.Info info() {
         return info;
+    }
+
+    /** Returns {@code muster.largest-message}. */
+    int maxMessageBytes() {
+        return maxMessageBytes;
     }
 
     AccessPolicy access() {

@@ -26,12 +26,16 @@ public final class ApiDispatcher implements AutoCloseable {
     private static final Duration HOOK_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
 
+    /** Encoding a request just to measure it is not worthwhile for a body this far below the lowest message limit. */
+    private static final int MAX_UNMEASURED_BODY_BYTES = 512;
+
     private final Node node;
     private final ApiDefinition definition;
     private final AccessPolicy access;
     private final Admission admission;
     private final ApiResponse openApiDocument;
-    private final HookRunner hooks = new HookRunner(HOOK_TIMEOUT);
+    private final ApiCounters counters = new ApiCounters();
+    private final HookRunner hooks;
     private final ApiHandler handler = new ApiHandler(this);
 
     /** A call that has passed all checks. */
@@ -42,6 +46,11 @@ public final class ApiDispatcher implements AutoCloseable {
 
     /** Creates a dispatcher that refuses requests until it is {@linkplain #open opened}. */
     public ApiDispatcher(Node node, ApiDefinition definition) {
+        this(node, definition, HOOK_TIMEOUT);
+    }
+
+    ApiDispatcher(Node node, ApiDefinition definition, Duration hookTimeout) {
+        this.hooks = new HookRunner(hookTimeout);
         this.node = node;
         this.definition = definition;
         this.access = definition.access();
@@ -55,6 +64,16 @@ public final class ApiDispatcher implements AutoCloseable {
 
     public ApiSettings settings() {
         return definition.settings();
+    }
+
+    ApiMetrics metrics() {
+        return new ApiMetrics(counters.callsByResult(), admission.requestsInProgress());
+    }
+
+    /** Counts a problem, and returns its response. */
+    ApiResponse refuse(ApiProblem problem) {
+        counters.countProblem(problem.type());
+        return problem.toResponse();
     }
 
     public void open() {
@@ -86,23 +105,21 @@ public final class ApiDispatcher implements AutoCloseable {
             }
             admission.acquire(bodyBytes);
         } catch (RuntimeException e) {
-            return CompletableFuture.completedFuture(
-                    access.addCorsHeaders(ApiProblem.ofUnsent(e).toResponse(), caller));
+            return CompletableFuture.completedFuture(access.addCorsHeaders(refuse(ApiProblem.ofUnsent(e)), caller));
         }
         Tracer.Parent parent = CallerTrace.capture(node, caller);
         CompletableFuture<PreparedCall> prepared = access.hasHooks()
                 ? hooks.run(() -> prepare(request))
                 : CompletableFuture.supplyAsync(() -> prepare(request), Runnable::run);
-        return prepared.exceptionally(
-                        failure -> respondWith(ApiProblem.ofUnsent(failure).toResponse()))
+        return prepared.exceptionally(failure -> respondWith(refuse(ApiProblem.ofUnsent(failure))))
                 .thenCompose(call -> call.send(parent))
                 .handle((response, failure) -> {
                     admission.release(bodyBytes);
+                    if (failure == null && response.status() < 400) {
+                        counters.countSuccess();
+                    }
                     return access.addCorsHeaders(
-                            failure == null
-                                    ? response
-                                    : ApiProblem.ofSent(failure).toResponse(),
-                            caller);
+                            failure == null ? response : refuse(ApiProblem.ofSent(failure)), caller);
                 })
                 .minimalCompletionStage();
     }
@@ -145,6 +162,9 @@ public final class ApiDispatcher implements AutoCloseable {
         byte[] json =
                 target.isWatch() ? RequestParser.readWatchedQuery(http.rawQuery()) : RequestParser.readJsonBody(http);
         Request<E, Object> request = (Request<E, Object>) operation.json().readRequest(json);
+        if (json.length > MAX_UNMEASURED_BODY_BYTES) {
+            requireFitsInMessage(operation, request);
+        }
         access.authorize(new ApiCall(
                 node, caller, operation.type(), target.id(), RequestJson.bodyOf(request), target.isWatch()));
 
@@ -159,10 +179,19 @@ public final class ApiDispatcher implements AutoCloseable {
         return parent -> OutsideCalls.ask(entity, request, timeout, parent).thenApply(operation::toResponse);
     }
 
-    private static PreparedCall refuseMethod(String allowed) {
-        return respondWith(new ApiProblem(ProblemType.METHOD_NOT_ALLOWED, "This path supports only " + allowed + ".")
-                .toResponse()
-                .with("Allow", allowed));
+    /** The ask would fail too, but with the same exception as for a broken reply, whose outcome is unknown. */
+    private void requireFitsInMessage(Operation operation, Request<?, ?> request) {
+        int limit = definition.maxMessageBytes();
+        if (!operation.json().fitsIn(request, limit)) {
+            throw new ApiProblem(
+                    ProblemType.BODY_TOO_LARGE, "Once decoded, a request may have at most " + limit + " bytes.");
+        }
+    }
+
+    private PreparedCall refuseMethod(String allowed) {
+        return parent -> CompletableFuture.completedFuture(
+                refuse(new ApiProblem(ProblemType.METHOD_NOT_ALLOWED, "This path supports only " + allowed + "."))
+                        .with("Allow", allowed));
     }
 
     private static PreparedCall respondWith(ApiResponse response) {

@@ -19,6 +19,10 @@ public final class ApiHandler {
         this.dispatcher = dispatcher;
     }
 
+    ApiDispatcher dispatcher() {
+        return dispatcher;
+    }
+
     /**
      * Returns the size limit of a body, {@code muster.api.max-body}. A server should stop reading one byte beyond it and
      * pass on what it has, which is then refused.

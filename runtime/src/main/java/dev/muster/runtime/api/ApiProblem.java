@@ -18,6 +18,7 @@ import dev.muster.sharding.json.ProblemType;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
+import org.slf4j.event.Level;
 
 /** A failure of a call to the HTTP API, with a message that is safe to send to the caller. */
 public final class ApiProblem extends RuntimeException {
@@ -42,6 +43,10 @@ public final class ApiProblem extends RuntimeException {
         this.field = field;
     }
 
+    ProblemType type() {
+        return type;
+    }
+
     static ApiProblem invalid(String detail) {
         return new ApiProblem(ProblemType.INVALID_REQUEST, detail);
     }
@@ -52,11 +57,14 @@ public final class ApiProblem extends RuntimeException {
         if (failure instanceof ApiProblem problem) {
             return problem;
         } else if (failure instanceof InvalidJsonException invalid) {
+            if (invalid.getCause() != null) {
+                log(Level.DEBUG, "The application's code refused a request to the HTTP API", invalid);
+            }
             return new ApiProblem(ProblemType.INVALID_REQUEST, String.valueOf(invalid.getMessage()), invalid.field());
         } else if (failure instanceof HttpProblem refusal) {
             return new ApiProblem(closestTypeTo(refusal.status()), String.valueOf(refusal.getMessage()));
         }
-        LOG.warn("Failed to prepare a call to the HTTP API", failure);
+        log(Level.WARN, "Failed to prepare a call to the HTTP API", failure);
         return new ApiProblem(
                 ProblemType.INTERNAL_ERROR, "The request was not sent; see the node's log for the cause.");
     }
@@ -100,9 +108,22 @@ public final class ApiProblem extends RuntimeException {
             return unknownOutcome(
                     failure instanceof WriteFailed ? ProblemType.WRITE_FAILED : ProblemType.ENTITY_FAILED);
         }
-        LOG.warn("A call to the HTTP API failed", failure);
+        log(Level.WARN, "A call to the HTTP API failed", failure);
         return unknownOutcome(
                 failure instanceof UnserializableMessage ? ProblemType.UNSERIALIZABLE : ProblemType.ENTITY_FAILED);
+    }
+
+    /** Logging calls methods of the exception, which the application may have overridden. */
+    private static void log(Level level, String message, Throwable failure) {
+        try {
+            LOG.atLevel(level).setCause(failure).log(message);
+        } catch (RuntimeException | StackOverflowError unprintable) {
+            LOG.atLevel(level)
+                    .log(
+                            "{}: [{}], which cannot be printed",
+                            message,
+                            failure.getClass().getName());
+        }
     }
 
     private static ApiProblem unknownOutcome(ProblemType type) {

@@ -41,7 +41,7 @@ final class HookRunner implements AutoCloseable {
             try {
                 return result.complete(task.get());
             } catch (Throwable thrown) {
-                return result.completeExceptionally(new CompletionException(thrown));
+                return result.completeExceptionally(new CompletionException("An access check failed", thrown));
             }
         });
         try {

@@ -10,6 +10,7 @@ import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.sqlite.JournalFiles;
+import dev.muster.runtime.api.ApiMetrics;
 import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.health.SubscriptionCounts;
 import dev.muster.runtime.join.NodeCertificates;
@@ -95,6 +96,7 @@ public final class NodeMetrics {
         addReplicationMetrics(node.crdts().metrics());
         addSubscriptionMetrics(SubscriptionCounts.read(node.system()));
         addEventStreamMetrics(node.pages());
+        addApiMetrics(node.api().handler().map(ApiMetrics::of).orElseGet(ApiMetrics::none));
         MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
         SortedMap<String, Long> used = new TreeMap<>();
         used.put("heap", memory.getHeapMemoryUsage().getUsed());
@@ -322,6 +324,14 @@ public final class NodeMetrics {
                 "muster_event_stream_cut_off_total",
                 "Event stream clients disconnected because they stopped reading.",
                 pages.cutOffStreamCount());
+    }
+
+    private void addApiMetrics(ApiMetrics api) {
+        add("muster_api_calls_total", "Responses of the HTTP API, by problem type.", "result", api.callsByResult());
+        add(
+                "muster_api_requests_in_progress",
+                "Calls to the HTTP API that have no response yet.",
+                api.requestsInProgress());
     }
 
     private static double toSeconds(Duration duration) {

@@ -50,6 +50,10 @@ final class RequestTypes {
         requireAllHandled(entityClass, handled, upcast);
     }
 
+    Class<?> entityClass() {
+        return entityClass;
+    }
+
     /** Validates and registers a request, and returns its protocol line. */
     String add(Class<?> request, SchemaDescriber describer) {
         JavaType type = resolveRequestType(request, entityClass);

@@ -40,7 +40,11 @@ public final class SizeEstimator {
      * out.
      */
     public static boolean isCertainlySmall(@Nullable Object value) {
-        return estimateBytes(value, 0) <= MAX_SMALL_BYTES;
+        try {
+            return estimateBytes(value, 0) <= MAX_SMALL_BYTES;
+        } catch (IllegalStateException accessorThrew) {
+            return false; // Encoding the value reports the failure.
+        }
     }
 
     private static long estimateBytes(@Nullable Object value, int depth) {

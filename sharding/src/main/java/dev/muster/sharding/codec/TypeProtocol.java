@@ -248,6 +248,10 @@ public final class TypeProtocol {
         return requests.encodeDowncast(request);
     }
 
+    public Class<?> entityClass() {
+        return requests.entityClass();
+    }
+
     /** Returns a request class and the legacy versions that are upcast to it; empty if the request has no handler. */
     public List<Class<?>> requestVersions(Class<?> request) {
         return requests.versionsOf(request);
@@ -287,7 +291,14 @@ public final class TypeProtocol {
     }
 
     public Cbor encodeReply(Class<?> request, @Nullable Object reply) {
-        return requests.getByClass(request).reply().encode(reply);
+        try {
+            return requests.getByClass(request).reply().encode(reply);
+        } catch (UnserializableMessage unserializable) {
+            throw unserializable;
+        } catch (Throwable thrown) { // Accessors are user code, and Jackson does not wrap an Error.
+            throw new UnserializableMessage(
+                    "the reply to " + WireNames.displayName(request) + " cannot be encoded: " + thrown, thrown);
+        }
     }
 
     public @Nullable Object decodeReply(Class<?> request, Cbor reply) {

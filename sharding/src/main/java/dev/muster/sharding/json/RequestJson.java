@@ -123,13 +123,13 @@ public final class RequestJson {
         return body.write(bodyOf(request), true);
     }
 
-    /**
-     * Returns how many bytes a request that {@link #readRequest} has returned takes between nodes.
-     *
-     * @throws UnserializableMessage if the request cannot be encoded
-     */
-    public int encodedSize(Request<?, ?> request) {
-        return handledCodec.encode(request).size();
+    /** Returns whether a request that {@link #readRequest} has returned can be sent between nodes in this many bytes. */
+    public boolean fitsIn(Request<?, ?> request, int maxBytes) {
+        try {
+            return handledCodec.encode(request).size() <= maxBytes;
+        } catch (UnserializableMessage beyondEveryLimit) {
+            return false;
+        }
     }
 
     /** Returns the plan if the request starts a workflow, and otherwise the request itself. */

@@ -53,7 +53,7 @@ class JsonInputFuzzTest {
 
         byte[] written = codec.writeRequest(request);
 
-        assertThat(codec.encodedSize(request)).isLessThan(200 + 10 * bytes.length);
+        assertThat(codec.fitsIn(request, 200 + 10 * bytes.length)).isTrue();
         assertThat(codec.writeRequest(codec.readRequest(written))).isEqualTo(written);
     }
 }

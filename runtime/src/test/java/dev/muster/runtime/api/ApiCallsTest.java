@@ -1,0 +1,310 @@
+package dev.muster.runtime.api;
+
+import static dev.muster.runtime.api.ShopApi.PATIENCE;
+import static dev.muster.runtime.api.ShopApi.assertProblem;
+import static dev.muster.runtime.api.ShopApi.bodyOf;
+import static dev.muster.runtime.api.ShopApi.caller;
+import static dev.muster.runtime.api.ShopApi.post;
+import static dev.muster.runtime.api.ShopApi.request;
+import static dev.muster.runtime.api.ShopApi.send;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.runtime.api.ShopApi.Till;
+import dev.muster.runtime.web.ServerSentEvent;
+import dev.muster.sharding.json.ProblemType;
+import java.net.URLEncoder;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Flow;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Calls that reach an entity, and the limits on them. */
+@Tag("slow")
+class ApiCallsTest {
+    private static ShopApi shop;
+    private static ApiHandler api;
+
+    @BeforeAll
+    static void start(@TempDir Path data) {
+        shop = new ShopApi(data, Duration.ofSeconds(1));
+        api = shop.handler();
+    }
+
+    @AfterAll
+    static void stop() {
+        shop.close();
+    }
+
+    @Test
+    void a_rejection_has_the_reason_of_the_entity() {
+        assertThat(assertProblem(post(api, "Till/a/GetBelow", "{'limit':0}"), ProblemType.REJECTED))
+                .isEqualTo("the till is too full");
+    }
+
+    @Test
+    void a_handler_that_throws_has_an_unknown_outcome() {
+        assertProblem(post(api, "Till/crash/Crash", ""), ProblemType.ENTITY_FAILED);
+    }
+
+    @Test
+    void a_broken_reply_after_a_write_has_an_unknown_outcome() {
+        ApiResponse response = post(api, "Till/garble/AddAndGarble", "");
+
+        assertProblem(response, ProblemType.UNSERIALIZABLE);
+        assertThat(shop.balanceOf("garble")).isEqualTo(1);
+    }
+
+    @Test
+    void a_timeout_has_an_unknown_outcome() {
+        assertProblem(post(api, "Till/slow/Hold", "", "Muster-Timeout-Ms", "20"), ProblemType.TIMEOUT);
+    }
+
+    @Test
+    void an_id_may_have_any_characters() {
+        for (String id : List.of("a/b", "..", "watch", "a+b c%", "é😀\n\0", "x".repeat(1024))) {
+            String escaped = URLEncoder.encode(id, UTF_8).replace("+", "%20").replace("%2B", "+");
+
+            assertThat(bodyOf(post(api, "Till/" + escaped + "/Echo", "{'numbers':[]}"))
+                            .asText())
+                    .isEqualTo(id);
+        }
+    }
+
+    @Test
+    void refuses_an_id_that_is_empty_too_long_or_not_unicode() {
+        for (String id : List.of("", "x".repeat(1025), "%", "%ff", "%ED%A0%80", "\uD800")) {
+            assertProblem(post(api, "Till/" + id + "/Get", ""), ProblemType.INVALID_REQUEST);
+        }
+    }
+
+    @Test
+    void refuses_another_method_or_media_type() {
+        ApiResponse get = send(api, new ApiRequest("GET", "/entities/Till/a/Get", "", caller(), new byte[0]))
+                .join();
+
+        assertProblem(get, ProblemType.METHOD_NOT_ALLOWED);
+        assertThat(get.headers()).containsEntry("Allow", "POST");
+        assertProblem(post(api, "Till/a/Get", "{}", "Content-Type", "text/plain"), ProblemType.UNSUPPORTED_MEDIA_TYPE);
+        assertProblem(post(api, "Till/a/Get", "{}", "Content-Encoding", "gzip"), ProblemType.UNSUPPORTED_MEDIA_TYPE);
+    }
+
+    @Test
+    void serves_a_legacy_version_through_its_upcast() {
+        assertThat(bodyOf(post(api, "Till/legacy/Add", "{'euros':2}")).asLong()).isEqualTo(200);
+        assertThat(bodyOf(post(api, "Till/legacy/Add@2", "{'cents':2}")).asLong())
+                .isEqualTo(202);
+        assertThat(assertProblem(post(api, "Till/legacy/Add", "{'euros':-1}"), ProblemType.INVALID_REQUEST))
+                .endsWith("euros must not be negative");
+    }
+
+    @Test
+    void state_survives_passivation_but_not_erasure() {
+        post(api, "Till/idle/Add@2", "{'cents':5}");
+        await().atMost(PATIENCE).until(() -> Till.PASSIVATED.contains("idle"));
+        assertThat(bodyOf(post(api, "Till/idle/Get", "")).asLong()).isEqualTo(5);
+
+        assertThat(post(api, "Till/idle/Erase", "").status()).isEqualTo(204);
+
+        assertThat(bodyOf(post(api, "Till/idle/Get", "")).toString()).isEqualTo("0");
+    }
+
+    @Test
+    void a_workflow_is_started_signaled_watched_and_awaited() {
+        assertThat(post(api, "Purchase/p/Start", "{'cents':5}").status()).isEqualTo(200);
+        List<String> events = watch("Purchase/p/GetStatus", "");
+        CompletableFuture<ApiResponse> end = send(api, request("Purchase/p/AwaitEnd", ""));
+        assertThat(bodyOf(post(api, "Purchase/p/GetStatus", "")).path("step").asText())
+                .isEqualTo("approval");
+
+        assertThat(post(api, "Purchase/p/Approve", "{'by':'ann'}").status()).isEqualTo(204);
+
+        assertThat(bodyOf(end.join()).path("phase").asText()).isEqualTo("DONE");
+        await().atMost(PATIENCE).until(() -> events.stream().anyMatch(event -> event.contains("\"DONE\"")));
+    }
+
+    @Test
+    void the_rejection_of_a_workflow_omits_its_status() {
+        post(api, "Purchase/twice/Start", "{'cents':5}");
+        post(api, "Purchase/twice/Approve", "{'by':'ann'}");
+
+        assertThat(assertProblem(post(api, "Purchase/twice/Approve", "{'by':'bob'}"), ProblemType.REJECTED))
+                .doesNotContain("reason=");
+    }
+
+    @Test
+    void the_repairs_of_a_workflow_are_not_reachable() {
+        for (String name : List.of("Skip", "Retry", "Undo", "Forget", "Describe", "StartChild", "Workflow.Skip")) {
+            assertProblem(post(api, "Purchase/p/" + name, ""), ProblemType.NOT_EXPOSED);
+        }
+    }
+
+    @Test
+    void a_watch_ends_with_a_problem_document_when_its_query_is_rejected() {
+        List<String> events = watch("Till/full/GetBelow", "request=%7B%22limit%22:+10%7D");
+        await().atMost(PATIENCE).until(() -> events.contains("null 0"));
+
+        post(api, "Till/full/Add@2", "{'cents':10}");
+
+        await().atMost(PATIENCE).until(() -> events.contains("end"));
+        assertThat(events.get(events.size() - 2))
+                .startsWith("failed {")
+                .contains(ProblemType.REJECTED.uri(), "the till is too full");
+    }
+
+    @Test
+    void a_watch_continues_across_an_erasure() {
+        post(api, "Till/erased/Add@2", "{'cents':3}");
+        List<String> events = watch("Till/erased/Get", "");
+        await().atMost(PATIENCE).until(() -> events.contains("null 3"));
+
+        post(api, "Till/erased/Erase", "");
+
+        await().atMost(PATIENCE).until(() -> events.contains("null 0"));
+    }
+
+    @Test
+    void only_a_valid_query_can_be_watched() {
+        assertProblem(openWatch("Till/a/Erase", ""), ProblemType.NOT_EXPOSED);
+        assertThat(assertProblem(openWatch("Till/a/GetBelow", ""), ProblemType.INVALID_REQUEST))
+                .isEqualTo("limit is missing");
+    }
+
+    @Test
+    void refuses_a_body_above_the_limit() {
+        assertProblem(post(api, "Till/a/Get", " ".repeat(api.maxBodyBytes()) + "{}"), ProblemType.BODY_TOO_LARGE);
+    }
+
+    @Test
+    void refuses_a_request_that_outgrows_the_message_limit_when_it_is_decoded() {
+        ApiHandler limited = shop.open("muster.largest-message = 64 KiB", rules -> {});
+
+        assertProblem(
+                post(limited, "Till/a/Echo", "{'numbers':[" + "1,".repeat(10_000) + "1]}"), ProblemType.BODY_TOO_LARGE);
+    }
+
+    @Test
+    void refuses_at_once_while_too_many_requests_are_in_progress() {
+        ApiHandler limited = shop.open("muster.api.max-requests = 1", rules -> {});
+        CompletableFuture<ApiResponse> held = send(limited, request("Till/busy/Hold", ""));
+
+        CompletableFuture<ApiResponse> refused = send(limited, request("Till/a/Get", ""));
+
+        assertThat(refused).isDone();
+        assertProblem(refused.join(), ProblemType.OVERLOADED);
+        assertThat(refused.join().headers()).containsKey("Retry-After");
+        assertThat(ApiMetrics.of(limited).requestsInProgress()).isEqualTo(1);
+        release("busy", 1);
+        assertThat(held.join().status()).isEqualTo(204);
+        assertThat(post(limited, "Till/a/Get", "").status()).isEqualTo(200);
+    }
+
+    @Test
+    void limits_the_total_size_of_the_bodies_in_progress() {
+        ApiHandler limited = shop.open("muster.api.max-body = 1 KiB", rules -> {});
+        String body = " ".repeat(1022) + "{}";
+        for (int count = 0; count < 32; count++) {
+            assertThat(send(limited, request("Till/large/Hold", body))).isNotDone();
+        }
+
+        assertProblem(post(limited, "Till/a/Get", "{}"), ProblemType.OVERLOADED);
+        release("large", 32);
+        await().atMost(PATIENCE).until(() -> ApiMetrics.of(limited).requestsInProgress() == 0);
+        assertThat(post(limited, "Till/a/Get", body).status()).isEqualTo(200);
+    }
+
+    @Test
+    void is_unavailable_while_starting() {
+        assertProblem(
+                post(shop.create("", PATIENCE, rules -> {}).handler(), "Till/a/Get", ""), ProblemType.UNAVAILABLE);
+    }
+
+    @Test
+    void draining_refuses_new_calls_and_waits_for_those_in_progress() throws Exception {
+        ApiDispatcher dispatcher = shop.create("", PATIENCE, rules -> {});
+        dispatcher.open();
+        CompletableFuture<ApiResponse> held = send(dispatcher.handler(), request("Till/drain/Hold", ""));
+        FutureTask<Boolean> draining = new FutureTask<>(() -> {
+            dispatcher.drain();
+            return true;
+        });
+
+        new Thread(draining).start();
+
+        await().atMost(PATIENCE)
+                .until(() -> post(dispatcher.handler(), "Till/a/Get", "").status() == 503);
+        assertThat(draining).isNotDone();
+        release("drain", 1);
+        assertThat(draining).succeedsWithin(PATIENCE);
+        assertThat(held.join().status()).isEqualTo(204);
+    }
+
+    @Test
+    void the_metrics_of_the_node_count_each_response_once() {
+        Map<String, Double> expected = new TreeMap<>(callCounts());
+        List.of("ok", "rejected", "not_exposed", "body_too_large")
+                .forEach(result -> expected.merge(result, 1.0, Double::sum));
+
+        post(api, "Till/a/Get", "");
+        post(api, "Till/a/GetBelow", "{'limit':0}");
+        post(api, "Till/a/Release", "");
+        post(api, "Till/a/Get", " ".repeat(api.maxBodyBytes() + 1));
+
+        assertThat(callCounts()).isEqualTo(expected);
+    }
+
+    private static Map<String, Double> callCounts() {
+        return shop.node.metrics().stream()
+                .filter(metric -> metric.name().equals("muster_api_calls_total"))
+                .findFirst()
+                .orElseThrow()
+                .values();
+    }
+
+    private static void release(String id, int expectedCount) {
+        assertThat(shop.node.entity(Till.class, id).await(new Till.Release())).isEqualTo(expectedCount);
+    }
+
+    private static ApiResponse openWatch(String path, String query) {
+        return send(api, new ApiRequest("GET", "/entities/" + path + "/watch", query, caller(), new byte[0]))
+                .join();
+    }
+
+    /** Collects the name and the data of each event. */
+    private static List<String> watch(String path, String query) {
+        List<String> events = new CopyOnWriteArrayList<>();
+        openWatch(path, query).events().open(null).subscribe(new Flow.Subscriber<ServerSentEvent>() {
+            @Override
+            public void onSubscribe(Flow.Subscription subscription) {
+                subscription.request(Long.MAX_VALUE);
+            }
+
+            @Override
+            public void onNext(ServerSentEvent event) {
+                events.add(event.name() + " " + event.data());
+            }
+
+            @Override
+            public void onError(Throwable failure) {
+                events.add("error " + failure);
+            }
+
+            @Override
+            public void onComplete() {
+                events.add("end");
+            }
+        });
+        return events;
+    }
+}

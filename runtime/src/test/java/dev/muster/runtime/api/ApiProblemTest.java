@@ -1,0 +1,63 @@
+package dev.muster.runtime.api;
+
+import static dev.muster.runtime.api.ShopApi.assertProblem;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.WriteFailed;
+import dev.muster.sharding.json.ProblemType;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Test;
+
+class ApiProblemTest {
+    @Test
+    void each_failure_of_an_ask_has_its_problem_type_and_hides_its_message() {
+        Map.<Throwable, ProblemType>of(
+                        new Overloaded("secret"), ProblemType.OVERLOADED,
+                        new NotOwner("secret"), ProblemType.UNAVAILABLE,
+                        new RequestForgotten("secret"), ProblemType.KEY_EXPIRED,
+                        new WriteFailed("secret"), ProblemType.WRITE_FAILED,
+                        new EntityFailed("secret"), ProblemType.ENTITY_FAILED,
+                        new UnserializableMessage("secret"), ProblemType.UNSERIALIZABLE,
+                        new AssertionError("secret"), ProblemType.ENTITY_FAILED)
+                .forEach((failure, type) -> assertProblem(
+                        ApiProblem.ofSent(new CompletionException(failure)).toResponse(), type));
+    }
+
+    @Test
+    void the_outcome_is_unknown_exactly_if_the_request_may_have_run() {
+        assertThat(Arrays.stream(ProblemType.values()).filter(ProblemType::isOutcomeUnknown))
+                .containsExactlyInAnyOrder(
+                        ProblemType.KEY_EXPIRED,
+                        ProblemType.ENTITY_FAILED,
+                        ProblemType.UNSERIALIZABLE,
+                        ProblemType.WRITE_FAILED,
+                        ProblemType.TIMEOUT);
+    }
+
+    @Test
+    void the_manual_lists_exactly_the_problem_types() throws IOException {
+        List<String> documented = Files.readAllLines(Path.of("../docs/reference/http-api.md")).stream()
+                .dropWhile(line -> !line.startsWith("| Type | Status | Outcome |"))
+                .skip(2)
+                .takeWhile(line -> line.startsWith("|"))
+                .map(line ->
+                        line.replaceFirst("^\\| `(.+?)` \\| (\\d+) \\| `(.+?)` \\|.*", "urn:muster:problem:$1 $2 $3"))
+                .toList();
+
+        assertThat(documented)
+                .isEqualTo(Arrays.stream(ProblemType.values())
+                        .map(type -> type.uri() + " " + type.status() + " " + type.outcome())
+                        .toList());
+    }
+}
