@@ -21,7 +21,7 @@ public interface Witness {
 
     /**
      * Atomically writes {@code next} if the revision of the stored record is exactly one less than that of
-     * {@code next}.
+     * {@code next}. A store whose record can expire also accepts any revision while it has no record.
      *
      * @param next the new record, usually created with {@link ClusterRecord#next}
      * @return a stage with the record that is stored afterward, which is {@code next} if the write succeeded. If the

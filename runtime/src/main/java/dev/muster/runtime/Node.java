@@ -106,7 +106,7 @@ public final class Node implements AutoCloseable {
      * Returns a reference through which to send requests to an entity, on whichever node it runs. This call does not
      * activate the entity; the first request does.
      *
-     * @param type an entity class that was registered with {@link Builder#entity}
+     * @param type an entity class that was registered with {@link Builder#entity} or {@link Builder#calls}
      * @param id the entity's id, 1 byte to 1 KiB in UTF-8
      * @throws IllegalArgumentException if the type is not registered, or the id is empty, too long or not valid Unicode
      */
@@ -180,8 +180,11 @@ public final class Node implements AutoCloseable {
      * Returns a query over the stored events of all entities of a type, across the cluster. Use it to build a
      * projection whose offset you manage yourself; a {@linkplain Builder#consumer(String, Class, Sql) consumer} manages
      * the offset for you.
+     *
+     * @throws IllegalStateException if this node has no store, because it {@linkplain Builder#calls only calls}
      */
     public <E extends EventSourcedEntity<E, S, V>, S, V> EntityEvents<V> eventsOf(Class<E> type) {
+        NodeStore.requireStore(components.system());
         return new EntityEvents<>(
                 EventLog.of(components.system()),
                 () -> NodeStore.open(components.system()).openReader(),
@@ -755,7 +758,7 @@ public final class Node implements AutoCloseable {
 
         /**
          * Registers an entity type, so that this node can host its entities and send requests to them. Register the
-         * same types on all nodes, except during a rolling release that adds or removes one.
+         * same types on all nodes that host any, here or with {@link #calls}, except during a rolling release that adds or removes one.
          *
          * @param type the entity class
          * @param factory creates a new instance of exactly that class each time an entity is activated
@@ -763,6 +766,30 @@ public final class Node implements AutoCloseable {
          */
         public <E extends Entity<E>> Builder entity(Class<E> type, Supplier<E> factory, EntitySettings settings) {
             declarations = declarations.withEntityType(new EntityType<>(type, factory, settings));
+            return this;
+        }
+
+        /** Registers a call-only entity type with {@link EntitySettings#defaults}; see {@link #calls(Class, Supplier, EntitySettings)}. */
+        public <E extends Entity<E>> Builder calls(Class<E> type, Supplier<E> factory) {
+            return calls(type, factory, EntitySettings.defaults());
+        }
+
+        /**
+         * Registers an entity type that this node calls but never hosts. Requests go straight to the owner, with the same guarantees as from a host. While no member hosts the type, an ask fails with {@link dev.muster.sharding.NotOwner}.
+         *
+         * <pre>{@code
+         * Node.named("shop").seeds("10.0.0.5:7355").calls(Cart.class, Cart::new).start();
+         * }</pre>
+         *
+         * <p>A node that hosts no type needs no store, and registers only the types that it uses. A node that hosts some types must register all others of the cluster with this method. Either is a full member, which counts toward quorums.
+         *
+         * @param type the entity class
+         * @param factory creates an instance of exactly that class. It is called only during startup, to read the handlers and upcasts that the constructor declares. No handler runs on this node, so the factory may pass null for dependencies that only handlers use
+         * @param settings only the settings for senders apply, such as the ask timeout and the limit of held messages
+         * @throws IllegalArgumentException if the type is also registered with {@link #entity}
+         */
+        public <E extends Entity<E>> Builder calls(Class<E> type, Supplier<E> factory, EntitySettings settings) {
+            declarations = declarations.withCallOnlyType(new EntityType<>(type, factory, settings));
             return this;
         }
 
@@ -835,7 +862,7 @@ public final class Node implements AutoCloseable {
 
         /**
          * Enables {@linkplain Node#topic topics}. They are spread over the nodes that enable them, like the entities of
-         * one more type, and need no store. Off by default.
+         * one more type, and need no store. A node that {@linkplain #calls only calls} uses the topics of the hosts. Off by default.
          */
         public Builder topics() {
             declarations = declarations.withTopics();

@@ -21,6 +21,7 @@ import dev.muster.sharding.storage.RebuildLimiter;
 import dev.muster.sharding.storage.StoredDeliveryState;
 import dev.muster.sharding.watch.EventHistory;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,6 +87,25 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException if the types do not form a valid {@link ProtocolTable}
      */
     public static Sharding start(ActorSystem<?> system, List<EntityType<?>> types, ShardingSettings settings) {
+        return start(system, types, List.of(), settings);
+    }
+
+    /**
+     * Like {@link #start(ActorSystem, List, ShardingSettings)}, and also routes requests to entity types that only other members host. Shards are allocated by the roles with which members advertise their hosted types, so use this through {@code Node.Builder.calls}, which sets those roles.
+     *
+     * @param system an actor system that is configured with Pekko's cluster provider
+     * @param hosted the entity types that this node hosts
+     * @param callOnly the entity types that this node calls but never hosts
+     * @param settings the number of shards and the pace of rebalancing
+     * @throws IllegalArgumentException if the types do not form a valid {@link ProtocolTable}, or the node's roles do not exclude a call-only type
+     */
+    public static Sharding start(
+            ActorSystem<?> system,
+            List<EntityType<?>> hosted,
+            List<EntityType<?>> callOnly,
+            ShardingSettings settings) {
+        List<EntityType<?>> types = new ArrayList<>(hosted);
+        types.addAll(callOnly);
         ProtocolTable protocol = ProtocolTable.of(types);
         ShardingNode node = ShardingNode.start(system.classicSystem());
         Map<Class<?>, EntityRegion> regions = new ConcurrentHashMap<>();
@@ -105,7 +125,16 @@ public final class Sharding implements AutoCloseable {
                     outboxSender,
                     ReplyRetentionReader.read(system.settings().config()),
                     rebuildLimiter);
-            regions.put(type.type(), node.startHosting(typeContext, settings));
+            if (hosted.isEmpty()) {
+                ProtocolRegistry.of(system).registerOutsideRelease(typeContext.protocol());
+            } else {
+                ProtocolRegistry.of(system).register(typeContext.protocol());
+            }
+            regions.put(
+                    type.type(),
+                    hosted.contains(type)
+                            ? node.startHosting(typeContext, settings)
+                            : node.startCalling(typeContext, settings));
             StoredEntityInspectors.of(system).register(typeContext);
         }
         node.coordinateUnhostedTypes(settings);
@@ -152,18 +181,16 @@ public final class Sharding implements AutoCloseable {
                 .thenApply(address -> address.flatMap(node::memberAt));
     }
 
-    /**
-     * Returns whether this node can route requests: it has joined a cluster and registered with the shard coordinator
-     * of each entity type. Once true, the result stays true.
-     */
+    /** Returns whether this node has registered with the shard coordinator of each entity type that it hosts, which requires that it has joined a cluster. Once true, the result stays true. */
     public boolean isReady() {
-        return regions.values().stream().allMatch(EntityRegion::isRegistered);
+        return regions.values().stream().filter(EntityRegion::isHosting).allMatch(EntityRegion::isRegistered);
     }
 
-    /** Returns how many shards this node currently hosts, keyed by entity type name. */
+    /** Returns how many shards this node currently hosts, keyed by entity type name. Call-only types are omitted. */
     public SortedMap<String, Integer> localShards() {
         SortedMap<String, Integer> counts = new TreeMap<>();
-        regions.values()
+        regions.values().stream()
+                .filter(EntityRegion::isHosting)
                 .forEach(region -> counts.put(region.typeContext().protocol().name(), region.localShardCount()));
         return counts;
     }
@@ -236,7 +263,7 @@ public final class Sharding implements AutoCloseable {
     public SortedMap<String, Integer> stuckWorkflows() {
         SortedMap<String, Integer> counts = new TreeMap<>();
         regions.forEach((type, region) -> {
-            if (Workflow.class.isAssignableFrom(type)) {
+            if (Workflow.class.isAssignableFrom(type) && region.isHosting()) {
                 String name = region.typeContext().typeName();
                 counts.put(name, stuckWorkflows.findByType(name, Instant.now()).size());
             }
@@ -284,10 +311,7 @@ public final class Sharding implements AutoCloseable {
         return !(stored instanceof StoredDeliveryState);
     }
 
-    /**
-     * Returns the protocol of the entity types on this node. It is the same on all nodes that run the same release and
-     * host the same types.
-     */
+    /** Returns the protocol of the entity types on this node, both hosted and call-only. It is the same on all nodes that run the same release and register the same types. */
     public ProtocolTable protocol() {
         return protocol;
     }

@@ -41,7 +41,7 @@ public final class SqliteWitness implements Witness, AutoCloseable {
     }
 
     /**
-     * Drops all cluster records if no process has the file open. In that case all recorded members have stopped, and
+     * Drops all cluster records if no process has the file open. In that case all recorded members with a store have stopped, and
      * their successors may have different addresses.
      */
     public static void dropClusterRecordsIfFileUnused(Path file) throws SQLException {
@@ -67,11 +67,12 @@ public final class SqliteWitness implements Witness, AutoCloseable {
         return store.write(this::readRecord);
     }
 
+    /** Accepts any revision while there is no record. Members without a store can outlive the record, and their next write restores it. Of two such writes, only the first succeeds. */
     @Override
     public CompletionStage<ClusterRecord> replace(ClusterRecord next) {
         return store.write(db -> {
             ClusterRecord stored = readRecord(db);
-            if (stored.revision() != next.revision() - 1) {
+            if (!stored.equals(ClusterRecord.NONE) && stored.revision() != next.revision() - 1) {
                 return stored;
             }
             db.execute(CREATE_TABLE);

@@ -31,6 +31,19 @@ class SqliteWitnessTest extends WitnessContract {
         return SqliteFile.witness(system, clusterName);
     }
 
+    @Test
+    void the_first_write_of_a_member_that_outlived_the_record_restores_it() {
+        ClusterRecord first =
+                new ClusterRecord(9, 7, new TreeSet<>(List.of(new NodeId("10.0.0.1", 25520, 1))), List.of());
+        ClusterRecord second =
+                new ClusterRecord(9, 7, new TreeSet<>(List.of(new NodeId("10.0.0.2", 25520, 2))), List.of());
+
+        try (SqliteWitness witness = new SqliteWitness(SqliteSettings.of(folder.resolve("journal.db")), "shop")) {
+            assertThat(witness.replace(first)).succeedsWithin(SOON).isEqualTo(first);
+            assertThat(witness.replace(second)).succeedsWithin(SOON).isEqualTo(first);
+        }
+    }
+
     /** Later nodes may have other addresses, so they could not detect that the recorded members have terminated. */
     @Test
     void a_cluster_record_is_dropped_once_no_process_has_the_file_open() {

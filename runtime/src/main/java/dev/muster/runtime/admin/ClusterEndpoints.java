@@ -4,19 +4,24 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.membership.Member;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.MembershipView;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.MemberQueryClient.MissingMember;
 import dev.muster.runtime.admin.MemberQueryClient.QueryResult;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.placement.ShardId;
+import dev.muster.sharding.release.ReleaseRoles;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.apache.pekko.cluster.Cluster;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -182,7 +187,7 @@ final class ClusterEndpoints {
         Member member = resolveMember(request);
         NodeId target = member.node();
         Optional<String> obstacle =
-                NodeDrain.findReasonNotToDrain(member, node.membership().members());
+                NodeDrain.findReasonNotToDrain(member, node.membership().members(), findMembersHostingNothing());
         if (obstacle.isPresent() && !request.query("force").orElse("").equals("true")) {
             throw new AdminRequestException(409, target.address() + " was not drained: " + obstacle.get());
         }
@@ -218,6 +223,16 @@ final class ClusterEndpoints {
                     + matches.size());
         }
         return matches.get(0);
+    }
+
+    private Set<NodeId> findMembersHostingNothing() {
+        Set<NodeId> found = new HashSet<>();
+        Cluster.get(node.system()).state().getMembers().forEach(member -> {
+            if (ReleaseRoles.hostsNothing(member.getRoles())) {
+                found.add(MembershipView.toNodeId(member.uniqueAddress()));
+            }
+        });
+        return found;
     }
 
     private static ObjectNode newQuery(String name) {

@@ -1,11 +1,13 @@
 package dev.muster.runtime.admin;
 
 import dev.muster.membership.Member;
+import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.Node;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -51,7 +53,7 @@ public final class NodeDrain implements Extension {
     }
 
     /** Returns why draining {@code target} now would harm the cluster, or empty if it is safe. */
-    static Optional<String> findReasonNotToDrain(Member target, List<Member> members) {
+    static Optional<String> findReasonNotToDrain(Member target, List<Member> members, Set<NodeId> hostingNothing) {
         Optional<Member> unreachable =
                 members.stream().filter(member -> !member.isReachable()).findFirst();
         if (unreachable.isPresent()) {
@@ -59,7 +61,9 @@ public final class NodeDrain implements Extension {
                     + " is unreachable, and no member can leave gracefully until it is reachable again or removed");
         }
         boolean isLast = members.stream()
-                .noneMatch(other -> !other.node().equals(target.node()) && other.status() == Member.Status.UP);
+                .noneMatch(other -> !other.node().equals(target.node())
+                        && other.status() == Member.Status.UP
+                        && (hostingNothing.contains(target.node()) || !hostingNothing.contains(other.node())));
         return isLast ? Optional.of("no other member is up to take its entities") : Optional.empty();
     }
 

@@ -22,6 +22,7 @@ import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.HelloSerializer;
 import dev.muster.runtime.join.JoinCheck;
 import dev.muster.runtime.join.PeerCertificates;
+import dev.muster.runtime.join.RelayedWitness;
 import dev.muster.runtime.log.PekkoLog;
 import dev.muster.runtime.shutdown.PreShutdownHooks;
 import dev.muster.runtime.store.NodeStore;
@@ -63,10 +64,16 @@ public final class NodeConfig {
      * @param protocol the protocol table, which must be compatible with those of the other nodes
      */
     public static Config build(NodeSettings settings, Config merged, Config application, ProtocolTable protocol) {
+        return build(settings, merged, application, protocol, protocol.hash());
+    }
+
+    /** Builds the configuration of a node that advertises {@code protocolHash} for its protocol table. */
+    public static Config build(
+            NodeSettings settings, Config merged, Config application, ProtocolTable protocol, String protocolHash) {
         Map<String, Object> required = new LinkedHashMap<>(FIXED_SETTINGS);
         required.put("muster.cluster-name", settings.clusterName());
         required.put("muster.shards", settings.hosting().shards());
-        required.put(JoinCheck.PROTOCOL_KEY, protocol.hash());
+        required.put(JoinCheck.PROTOCOL_KEY, protocolHash);
         required.put(JoinCheck.LINES_KEY, CompressedLines.compress(protocol.entries()));
         required.put(JoinCheck.JOURNAL_KEY, Hello.JournalIdentity.NONE.id());
         NodeSettings.Address address = settings.network().address();
@@ -79,7 +86,7 @@ public final class NodeConfig {
         required.put("pekko.remote.artery.bind.port", address.bindPort());
         SortedSet<String> roles = new TreeSet<>(settings.roles());
         roles.addAll(settings.hosting().roles());
-        roles.add(ReleaseRoles.protocolRole(protocol.hash()));
+        roles.add(ReleaseRoles.protocolRole(protocolHash));
         roles.add(MessageRoles.limitRole(merged));
         roles.add(MessageRoles.STORED_MESSAGES);
         roles.add(MessageRoles.STORED_TRACES);
@@ -145,12 +152,10 @@ public final class NodeConfig {
         return config.withValue(ROLES, ConfigValueFactory.fromIterable(roles));
     }
 
-    /**
-     * Adds the journal's identity, which the join check compares so that only nodes with the same journal form a
-     * cluster.
-     */
+    /** Adds the journal's identity, which the join check compares so that only nodes with the same journal form a cluster, and the role that offers the cluster record to members without a store. */
     public static Config withJournal(Config config, Hello.JournalIdentity journalIdentity) {
-        return config.withValue(JoinCheck.JOURNAL_KEY, ConfigValueFactory.fromAnyRef(journalIdentity.id()));
+        return withRoles(config, List.of(RelayedWitness.ROLE))
+                .withValue(JoinCheck.JOURNAL_KEY, ConfigValueFactory.fromAnyRef(journalIdentity.id()));
     }
 
     // Settings that the application cannot override. Pekko sends a joining node the value of every key that it

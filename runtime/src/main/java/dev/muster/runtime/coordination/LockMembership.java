@@ -60,9 +60,10 @@ final class LockMembership {
         return isKnownTerminated;
     }
 
-    /** Returns all members as leader candidates, oldest first. */
+    /** Returns the leader candidates, oldest first. Members that host nothing belong to no release, and cannot lead. */
     List<LeaderCandidate> leaderCandidates() {
         return membersByUid.values().stream()
+                .filter(member -> !ReleaseRoles.hostsNothing(member.getRoles()))
                 .sorted(Member.ageOrdering())
                 .map(member -> new LeaderCandidate(
                         uidOf(member), ReleaseRoles.protocolHash(member.getRoles()) + " " + member.appVersion()))

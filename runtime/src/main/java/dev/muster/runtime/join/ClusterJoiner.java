@@ -36,12 +36,22 @@ public final class ClusterJoiner {
     private final NodeSettings settings;
     private final JoinHandshake handshake;
     private final boolean hasJournal;
+    private final boolean onlyCalls;
     private volatile boolean isFinished;
 
-    /** Creates the joiner. From now on, the node replies to handshake requests with {@code hello}. */
+    /**
+     * Creates the joiner. From now on, the node replies to handshake requests with {@code hello}.
+     *
+     * @param onlyCalls whether the node calls entities and hosts none, so that other members may have a store although it has none
+     */
     public ClusterJoiner(
-            ActorSystem<?> system, NodeSettings settings, Hello.Response hello, SharedJournalVerifier journalVerifier) {
+            ActorSystem<?> system,
+            NodeSettings settings,
+            Hello.Response hello,
+            SharedJournalVerifier journalVerifier,
+            boolean onlyCalls) {
         this.system = system;
+        this.onlyCalls = onlyCalls;
         this.settings = settings;
         this.hasJournal = !hello.journalIdentity().equals(Hello.JournalIdentity.NONE);
         this.handshake = new JoinHandshake(system.classicSystem(), hello, journalVerifier);
@@ -110,9 +120,13 @@ public final class ClusterJoiner {
     /** If the nodes share a store, it holds the cluster record and acts as the witness of formation. */
     private ClusterFormation startFormation(FormationSettings formation) {
         if (!hasJournal) {
-            return ClusterFormation.start(system, formation, this::awaitCompatibleMembers);
+            return onlyCalls
+                    ? ClusterFormation.start(
+                            system, formation, this::awaitCompatibleMembers, new RelayedWitness(system.classicSystem()))
+                    : ClusterFormation.start(system, formation, this::awaitCompatibleMembers);
         }
         Witness witness = NodeStore.open(system).witness(settings.clusterName());
+        RelayedWitness.serve(system.classicSystem(), witness);
         return ClusterFormation.start(system, formation, this::awaitCompatibleMembers, witness);
     }
 

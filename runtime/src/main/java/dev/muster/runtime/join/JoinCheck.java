@@ -1,6 +1,7 @@
 package dev.muster.runtime.join;
 
 import com.typesafe.config.Config;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.release.ProtocolConflicts;
 import java.util.List;
 import java.util.stream.Stream;
@@ -17,7 +18,7 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 public final class JoinCheck extends JoinConfigCompatChecker {
     public static final String PROTOCOL_KEY = "muster.protocol-hash";
-    public static final String JOURNAL_KEY = "muster.journal-identity";
+    public static final String JOURNAL_KEY = NodeStore.JOURNAL_IDENTITY_KEY;
 
     /** The key that holds the lines of the protocol table, compressed by {@link CompressedLines}. */
     public static final String LINES_KEY = "muster.protocol-lines";

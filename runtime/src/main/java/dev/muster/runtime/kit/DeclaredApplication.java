@@ -22,9 +22,14 @@ public final class DeclaredApplication implements SimulatedApplication {
     /**
      * Reads the application's settings.
      *
-     * @throws StartFailure if a setting is unknown or malformed
+     * @throws StartFailure if a setting is unknown or malformed, or a type is call-only
      */
     public DeclaredApplication(NodeDeclarations declarations) {
+        if (!declarations.callOnlyTypes().isEmpty()) {
+            throw new StartFailure(
+                    declarations.callOnlyTypes().get(0).name()
+                            + " is registered with calls(...), but the kit simulates the whole cluster from one builder, so no node would host it; register it with entity(...)");
+        }
         this.declarations = declarations;
         this.consumers = new SimulatedConsumers(declarations.consumers());
         try {

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls the TLS settings that were set in code, or null
  * @param dataSource the source of PostgreSQL connections that was set in code, or null
  * @param entityTypes the application's entity types, without those that implement consumers and coordination
+ * @param callOnlyTypes the entity types that the node calls but never hosts
  * @param consumers the event consumers, whose names are unique
  * @param hasCoordination whether the node serves locks, leaders and cells
  * @param routes adds the application's HTTP routes
@@ -35,6 +36,7 @@ public record NodeDeclarations(
         @Nullable TlsSettings tls,
         @Nullable DataSource dataSource,
         List<EntityType<?>> entityTypes,
+        List<EntityType<?>> callOnlyTypes,
         List<ConsumerDefinition<?>> consumers,
         boolean hasCoordination,
         BiConsumer<Node, Routes> routes,
@@ -44,34 +46,65 @@ public record NodeDeclarations(
         // Map.copyOf would lose the order and reject null values.
         settings = Collections.unmodifiableMap(new LinkedHashMap<>(settings));
         entityTypes = List.copyOf(entityTypes);
+        callOnlyTypes = List.copyOf(callOnlyTypes);
+        for (EntityType<?> callOnly : callOnlyTypes) {
+            if (entityTypes.stream().anyMatch(hosted -> hosted.type() == callOnly.type())) {
+                throw new IllegalArgumentException(
+                        callOnly.type().getSimpleName()
+                                + " is registered with both entity(...) and calls(...); keep entity(...) to host and call it, or calls(...) only to call it");
+            }
+        }
         consumers = List.copyOf(consumers);
         apis = List.copyOf(apis);
     }
 
     public static NodeDeclarations empty() {
-        return new NodeDeclarations(Map.of(), null, null, List.of(), List.of(), false, (node, routes) -> {}, List.of());
+        return new NodeDeclarations(
+                Map.of(), null, null, List.of(), List.of(), List.of(), false, (node, routes) -> {}, List.of());
     }
 
     /** Adds settings, replacing earlier values of the same keys. */
     public NodeDeclarations withSettings(Map<String, ?> added) {
         Map<String, Object> merged = new LinkedHashMap<>(settings);
         merged.putAll(added);
-        return new NodeDeclarations(merged, tls, dataSource, entityTypes, consumers, hasCoordination, routes, apis);
+        return new NodeDeclarations(
+                merged, tls, dataSource, entityTypes, callOnlyTypes, consumers, hasCoordination, routes, apis);
     }
 
     public NodeDeclarations withTls(TlsSettings newTls) {
         return new NodeDeclarations(
-                settings, newTls, dataSource, entityTypes, consumers, hasCoordination, routes, apis);
+                settings, newTls, dataSource, entityTypes, callOnlyTypes, consumers, hasCoordination, routes, apis);
     }
 
     public NodeDeclarations withDataSource(@Nullable DataSource newDataSource) {
         return new NodeDeclarations(
-                settings, tls, newDataSource, entityTypes, consumers, hasCoordination, routes, apis);
+                settings, tls, newDataSource, entityTypes, callOnlyTypes, consumers, hasCoordination, routes, apis);
     }
 
     public NodeDeclarations withEntityType(EntityType<?> type) {
         return new NodeDeclarations(
-                settings, tls, dataSource, append(entityTypes, type), consumers, hasCoordination, routes, apis);
+                settings,
+                tls,
+                dataSource,
+                append(entityTypes, type),
+                callOnlyTypes,
+                consumers,
+                hasCoordination,
+                routes,
+                apis);
+    }
+
+    public NodeDeclarations withCallOnlyType(EntityType<?> type) {
+        return new NodeDeclarations(
+                settings,
+                tls,
+                dataSource,
+                entityTypes,
+                append(callOnlyTypes, type),
+                consumers,
+                hasCoordination,
+                routes,
+                apis);
     }
 
     /**
@@ -84,11 +117,20 @@ public record NodeDeclarations(
             throw new IllegalArgumentException("there are two consumers with the name [" + consumer.name() + "]");
         }
         return new NodeDeclarations(
-                settings, tls, dataSource, entityTypes, append(consumers, consumer), hasCoordination, routes, apis);
+                settings,
+                tls,
+                dataSource,
+                entityTypes,
+                callOnlyTypes,
+                append(consumers, consumer),
+                hasCoordination,
+                routes,
+                apis);
     }
 
     public NodeDeclarations withCoordination() {
-        return new NodeDeclarations(settings, tls, dataSource, entityTypes, consumers, true, routes, apis);
+        return new NodeDeclarations(
+                settings, tls, dataSource, entityTypes, callOnlyTypes, consumers, true, routes, apis);
     }
 
     public NodeDeclarations withTopics() {
@@ -99,12 +141,20 @@ public record NodeDeclarations(
 
     public NodeDeclarations withRoutes(BiConsumer<Node, Routes> newRoutes) {
         return new NodeDeclarations(
-                settings, tls, dataSource, entityTypes, consumers, hasCoordination, newRoutes, apis);
+                settings, tls, dataSource, entityTypes, callOnlyTypes, consumers, hasCoordination, newRoutes, apis);
     }
 
     public NodeDeclarations withApi(Consumer<Api> api) {
         return new NodeDeclarations(
-                settings, tls, dataSource, entityTypes, consumers, hasCoordination, routes, append(apis, api));
+                settings,
+                tls,
+                dataSource,
+                entityTypes,
+                callOnlyTypes,
+                consumers,
+                hasCoordination,
+                routes,
+                append(apis, api));
     }
 
     private static <T> List<T> append(List<T> list, T element) {

@@ -20,6 +20,7 @@ import dev.muster.sharding.Sharding;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +70,10 @@ public final class NodePages {
 
     /** Starts the actor for admin queries from other members, and the built-in web server if it is enabled. */
     public void start(Node node, ResourceStack resources) throws IOException {
-        AdminRoutes.startQueryActor(node, sharding, lease, types, MusterVersion.current());
+        Set<String> hostedNames = sharding.localShards().keySet();
+        List<EntityType<?>> hosted =
+                types.stream().filter(type -> hostedNames.contains(type.name())).toList();
+        AdminRoutes.startQueryActor(node, sharding, lease, hosted, MusterVersion.current());
         NodeSettings.Web settings = node.settings().web();
         if (settings.port() < 0) {
             return;

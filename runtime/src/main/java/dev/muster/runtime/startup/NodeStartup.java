@@ -40,6 +40,7 @@ import dev.muster.sharding.release.ReleaseContract;
 import dev.muster.sharding.release.ReleaseManager;
 import dev.muster.sharding.startup.StoreChecks;
 import dev.muster.sharding.startup.StoreEventHistory;
+import dev.muster.sharding.subscription.TopicEntity;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -100,13 +101,19 @@ public final class NodeStartup {
         }
 
         /** Returns the declared entity types and those that implement consumers and coordination. */
-        List<EntityType<?>> entityTypes() {
+        RegisteredTypes entityTypes() {
             List<EntityType<?>> all = new ArrayList<>(declarations.entityTypes());
             all.addAll(consumers.entityTypes());
             if (coordination != null) {
                 all.addAll(coordination.entityTypes());
             }
-            return all;
+            List<EntityType<?>> callOnly = new ArrayList<>(declarations.callOnlyTypes());
+            if (!callOnly.isEmpty() && all.stream().allMatch(type -> type.type() == TopicEntity.class)) {
+                // Using topics must not turn a node that only calls into a host.
+                callOnly.addAll(all);
+                all.clear();
+            }
+            return new RegisteredTypes(all, callOnly);
         }
     }
 
@@ -210,7 +217,8 @@ public final class NodeStartup {
                 system,
                 settings,
                 plan.handshakeResponse(),
-                new SharedJournalVerifier(store, plan.store().description().sharingAdvice()));
+                new SharedJournalVerifier(store, plan.store().description().sharingAdvice()),
+                plan.types().onlyCalls());
         NodeLease lease = NodeLease.of(system);
 
         // Membership and replication stop with the actor system, because updates must still reach the other
@@ -220,11 +228,13 @@ public final class NodeStartup {
         Crdts crdts = startReplication(plan, system, membership, lease);
 
         NodeSettings.Hosting hosting = settings.hosting();
-        Sharding sharding = resources.add(
-                Sharding.start(system, plan.types(), new ShardingSettings(hosting.shards(), hosting.movesAtOnce())));
+        Sharding sharding = resources.add(Sharding.start(
+                system,
+                plan.types().hosted(),
+                plan.types().callOnly(),
+                new ShardingSettings(hosting.shards(), hosting.movesAtOnce())));
         StoreEventHistory.of(system).setStore(() -> StoreReaders.openView(system));
-        this.releaseManager =
-                new ReleaseManager(system.classicSystem(), plan.protocol().hash());
+        this.releaseManager = new ReleaseManager(system.classicSystem(), plan.protocolHash());
 
         TimelineRecorder recorder = new TimelineRecorder(sharding);
         recorder.start(system, membership, resources);
@@ -236,7 +246,7 @@ public final class NodeStartup {
                 sharding,
                 crdts,
                 lease,
-                plan.types(),
+                plan.types().all(),
                 application.declarations().routes());
         this.components = new NodeComponents(
                 settings,
@@ -316,8 +326,8 @@ public final class NodeStartup {
         };
         StoreChecks checks = new StoreChecks(
                 system.classicSystem(),
-                plan.types(),
-                plan.protocol().hash(),
+                plan.types().inRelease(),
+                plan.protocolHash(),
                 () -> StoreReaders.openView(system),
                 JournalDurableLog::persistenceId);
         Subscription subscription = membership.subscribe(listener);
@@ -335,9 +345,11 @@ public final class NodeStartup {
         if (plan.needsJournal()) {
             checks.checkAfterJoin(contract);
         }
-        releaseManager.startWatchingMembers(
-                (ExtendedActorSystem) system.classicSystem(),
-                system.settings().config().getBoolean("muster.keep-rollback"));
+        if (!plan.types().onlyCalls()) {
+            releaseManager.startWatchingMembers(
+                    (ExtendedActorSystem) system.classicSystem(),
+                    system.settings().config().getBoolean("muster.keep-rollback"));
+        }
         awaitLease();
         awaitDurableKeys();
         if (CoordinatedShutdown.get(system).getShutdownReason().isPresent()

@@ -45,7 +45,7 @@ import org.slf4j.Logger;
  *
  * @param settings the node's settings
  * @param config the configuration of the actor system
- * @param types the entity types to host
+ * @param types the entity types to host or call
  * @param protocol the protocol table of those types
  * @param store the configured store
  * @param checkedStore the result of {@link #runPreflightChecks}; null before that, and if the node stores nothing
@@ -53,14 +53,19 @@ import org.slf4j.Logger;
 public record StartupPlan(
         NodeSettings settings,
         Config config,
-        List<EntityType<?>> types,
+        RegisteredTypes types,
         ProtocolTable protocol,
         NodeStore store,
         @Nullable CheckedStore checkedStore) {
     private static final Logger LOG = OneLineLogger.of(StartupPlan.class);
 
-    public StartupPlan {
-        types = List.copyOf(types);
+    /** Creates the plan of a node that hosts all of its types. */
+    public static StartupPlan create(
+            Map<String, Object> builderSettings,
+            @Nullable TlsSettings tls,
+            @Nullable DataSource dataSource,
+            List<EntityType<?>> hosted) {
+        return create(builderSettings, tls, dataSource, new RegisteredTypes(hosted, List.of()));
     }
 
     /**
@@ -74,7 +79,7 @@ public record StartupPlan(
             Map<String, Object> builderSettings,
             @Nullable TlsSettings tls,
             @Nullable DataSource dataSource,
-            List<EntityType<?>> types) {
+            RegisteredTypes types) {
         FileDescriptorLimit.requireEnough();
         try {
             ReferenceConfCheck.requireAllModules();
@@ -82,13 +87,15 @@ public record StartupPlan(
             Config merged = SettingsReader.fromClassPath()
                     .merge(ConfigFactory.parseMap(builderSettings), application, System.getenv());
             NodeSettings settings = SettingsReader.read(merged, tls);
-            ProtocolTable protocol = ProtocolTable.of(types);
-            Config config = NodeConfig.withTypes(NodeConfig.build(settings, merged, application, protocol), types);
+            ProtocolTable protocol = ProtocolTable.of(types.all());
+            Config config = NodeConfig.withTypes(
+                    NodeConfig.build(settings, merged, application, protocol, types.advertisedHash(protocol)),
+                    types.hosted());
             MembershipConfigValidator.validate(config);
             NodeStore store = new NodeStore(settings.storage().store(), config, dataSource);
             store.provider().validateSettings(config);
             PersistencePluginCheck.check(config);
-            StoreChecks.validateConfig(config, types);
+            StoreChecks.validateConfig(config, types.inRelease());
             ConfigWarnings.forSettings(settings).forEach(LOG::warn);
             ConfigWarnings.forMisspelledRootKeys(application.root().keySet()).forEach(LOG::warn);
             ConfigWarnings.forUnknownSystemProperties(
@@ -137,7 +144,7 @@ public record StartupPlan(
     Hello.Response handshakeResponse() {
         return new Hello.Response(
                 settings.clusterName(),
-                ProtocolExcerpt.of(protocol.hash(), protocol.entries()),
+                ProtocolExcerpt.of(protocolHash(), protocol.entries()),
                 settings.hosting().shards(),
                 checkedStore == null ? Hello.JournalIdentity.NONE : identityOf(checkedStore),
                 Hello.VERSION,
@@ -149,12 +156,16 @@ public record StartupPlan(
         return new Hello.JournalIdentity(checked.identity(), checked.location());
     }
 
+    String protocolHash() {
+        return types.advertisedHash(protocol);
+    }
+
     boolean hasDurableKeys() {
         return !config.getStringList(NodeConfig.DURABLE_KEYS).isEmpty();
     }
 
     boolean needsJournal() {
-        return hasDurableKeys() || types.stream().anyMatch(StartupPlan::usesJournal);
+        return hasDurableKeys() || types.inRelease().stream().anyMatch(StartupPlan::usesJournal);
     }
 
     private static boolean usesJournal(EntityType<?> type) {

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * node's actor system carries this object in its setup. Thread safe.
  */
 public final class NodeStore extends Setup {
+    /** The key of the store's identity, which is empty on a node that has no store. */
+    public static final String JOURNAL_IDENTITY_KEY = "muster.journal-identity";
+
     private final StoreProvider provider;
     private final Config config;
     private final @Nullable DataSource dataSource;
@@ -62,7 +65,24 @@ public final class NodeStore extends Setup {
 
     /** Returns the store of a node's actor system, and opens it on first use. */
     public static Store open(ClassicActorSystemProvider system) {
+        requireStore(system);
         return of(system).provider.storeOf(system);
+    }
+
+    /**
+     * Prevents a node without a store from opening the default one, which is not the cluster's.
+     *
+     * @throws IllegalStateException if the node has no store
+     */
+    public static void requireStore(ClassicActorSystemProvider system) {
+        if (system.classicSystem()
+                .settings()
+                .config()
+                .getString(JOURNAL_IDENTITY_KEY)
+                .isEmpty()) {
+            throw new IllegalStateException(
+                    "this node has no store, because it hosts no entity type that stores anything; read stored ids, states and events on a node that hosts the type");
+        }
     }
 
     public StoreProvider provider() {

@@ -19,6 +19,7 @@ public final class ProtocolRegistry implements Extension {
     private static final int FRAME_RESERVE_BYTES = 4096;
 
     private final Map<String, TypeProtocol> byName = new ConcurrentHashMap<>();
+    private final Map<String, TypeProtocol> releaseTypes = new ConcurrentHashMap<>();
     private final Map<String, RolloutGuard> rollouts = new ConcurrentHashMap<>();
     private final MessageLimit limit;
     /** The largest message that fits in one frame, which is the limit of nodes that cannot receive chunked messages. */
@@ -37,6 +38,12 @@ public final class ProtocolRegistry implements Extension {
 
     public void register(TypeProtocol protocol) {
         byName.put(protocol.name(), protocol);
+        releaseTypes.put(protocol.name(), protocol);
+    }
+
+    /** Registers a type of a node that hosts nothing. Such a node neither reads nor writes stored entities, so its types stay out of the release contract. */
+    public void registerOutsideRelease(TypeProtocol protocol) {
+        byName.put(protocol.name(), protocol);
     }
 
     /** Returns the protocol of an entity type, or null if the type is not registered on this node. */
@@ -45,8 +52,9 @@ public final class ProtocolRegistry implements Extension {
         return byName.get(typeName);
     }
 
+    /** Returns the types that make up this node's release, which are checked against the store. */
     public Collection<TypeProtocol> all() {
-        return byName.values();
+        return releaseTypes.values();
     }
 
     /** Returns the rollout guard of an entity type, and creates it on first use. */

@@ -105,10 +105,12 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         CurrentClusterState state = cluster.state();
         SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(regionsOfHosts(state, allocations));
         return policy.shouldPreallocateAll(hosted, hostingMembers(state, typeName, hosted.keySet()))
-                ? IntStream.range(0, policy.shards())
-                        .mapToObj(Integer::toString)
-                        .toList()
+                ? allShards()
                 : List.of();
+    }
+
+    List<String> allShards() {
+        return IntStream.range(0, policy.shards()).mapToObj(Integer::toString).toList();
     }
 
     private ActorRef regionFor(String shardId, Map<ActorRef, IndexedSeq<String>> allocations) {

@@ -33,7 +33,7 @@ import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$State;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$StateInitialized$;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$RebalanceWorker$ShardRegionTerminated;
 import org.apache.pekko.cluster.sharding.ShardRegion;
-import org.apache.pekko.cluster.sharding.internal.EventSourcedRememberEntitiesProvider;
+import org.apache.pekko.cluster.sharding.internal.RememberEntitiesProvider;
 import org.apache.pekko.event.MarkerLoggingAdapter;
 import org.apache.pekko.japi.pf.ReceiveBuilder;
 import scala.Function1;
@@ -86,16 +86,9 @@ final class CoordinatorActor extends DDataShardCoordinator {
             ClusterShardingSettings settings,
             ConsistentHashAllocation allocation,
             ActorRef replicator,
-            int majorityMinCap) {
-        super(
-                typeName,
-                settings,
-                allocation,
-                replicator,
-                majorityMinCap,
-                settings.rememberEntities()
-                        ? Option.apply(new EventSourcedRememberEntitiesProvider(typeName, settings))
-                        : Option.empty());
+            int majorityMinCap,
+            Option<RememberEntitiesProvider> rememberedShards) {
+        super(typeName, settings, allocation, replicator, majorityMinCap, rememberedShards);
         this.allocation = allocation;
     }
 

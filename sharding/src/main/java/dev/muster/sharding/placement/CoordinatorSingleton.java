@@ -1,5 +1,6 @@
 package dev.muster.sharding.placement;
 
+import com.typesafe.config.Config;
 import java.lang.reflect.Method;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -17,11 +18,14 @@ import org.apache.pekko.actor.RepointableActorRef;
 import org.apache.pekko.cluster.sharding.ClusterSharding;
 import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$Terminate$;
+import org.apache.pekko.cluster.sharding.internal.EventSourcedRememberEntitiesProvider;
+import org.apache.pekko.cluster.sharding.internal.RememberEntitiesProvider;
 import org.apache.pekko.cluster.singleton.ClusterSingletonManager;
 import org.apache.pekko.cluster.singleton.ClusterSingletonManagerSettings;
 import org.apache.pekko.pattern.BackoffOpts;
 import org.apache.pekko.pattern.BackoffSupervisor;
 import org.apache.pekko.pattern.Patterns;
+import scala.Option;
 import scala.jdk.javaapi.DurationConverters;
 
 /**
@@ -31,6 +35,9 @@ import scala.jdk.javaapi.DurationConverters;
 public final class CoordinatorSingleton {
     /** The Pekko releases whose internals {@link CoordinatorActor} is written against. */
     private static final String SUPPORTED_PEKKO_VERSION_PREFIX = "1.7.";
+
+    /** Empty on a node that has no store, and missing in a plain Pekko application. */
+    private static final String JOURNAL_IDENTITY_KEY = "muster.journal-identity";
 
     private static final int MAX_BACKOFF_FACTOR = 5;
     private static final double JITTER = 0.2;
@@ -59,7 +66,13 @@ public final class CoordinatorSingleton {
                 system.settings().config().getInt("pekko.cluster.sharding.distributed-data.majority-min-cap");
         Props coordinator = Props.create(
                 CoordinatorActor.class,
-                () -> new CoordinatorActor(typeName, settings, allocation, replicator.join(), majorityMinCap));
+                () -> new CoordinatorActor(
+                        typeName,
+                        settings,
+                        allocation,
+                        replicator.join(),
+                        majorityMinCap,
+                        rememberedShards(system, typeName, settings, allocation)));
         guardian.attachChild(
                 singletonProps(coordinator, settings)
                         .withDispatcher(guardian.props().dispatcher()),
@@ -70,6 +83,23 @@ public final class CoordinatorSingleton {
         } finally {
             replicator.complete(guardian.getSingleChild("replicator")); // Pekko creates it with the first region.
         }
+    }
+
+    private static Option<RememberEntitiesProvider> rememberedShards(
+            ActorSystem system,
+            String typeName,
+            ClusterShardingSettings settings,
+            ConsistentHashAllocation allocation) {
+        if (!settings.rememberEntities()) {
+            return Option.empty();
+        }
+        Config config = system.settings().config();
+        boolean hasNoStore = config.hasPath(JOURNAL_IDENTITY_KEY)
+                && config.getString(JOURNAL_IDENTITY_KEY).isEmpty();
+        return Option.apply(
+                hasNoStore
+                        ? new AllShardsRemembered(allocation.allShards())
+                        : new EventSourcedRememberEntitiesProvider(typeName, settings));
     }
 
     private static Props singletonProps(Props coordinator, ClusterShardingSettings settings) {

@@ -48,6 +48,11 @@ public final class ReleaseRoles {
      */
     public static boolean isOtherRelease(Collection<String> roles, String protocolHash) {
         String memberHash = protocolHash(roles);
-        return !memberHash.isEmpty() && !memberHash.equals(protocolHash) && !roles.contains(HOSTS_PREFIX);
+        return !memberHash.isEmpty() && !memberHash.equals(protocolHash) && !hostsNothing(roles);
+    }
+
+    /** Returns whether a member with these roles advertises that it hosts no entity type. */
+    public static boolean hostsNothing(Collection<String> roles) {
+        return roles.contains(HOSTS_PREFIX);
     }
 }

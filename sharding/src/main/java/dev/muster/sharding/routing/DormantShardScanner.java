@@ -20,7 +20,7 @@ import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotResult;
  * Starts the dormant shards of one entity type that have a stored wake-up schedule.
  *
  * <p>A shard's owner actor starts only when one of its entities receives a request or the coordinator moves the shard.
- * Until then, as after a full cluster restart, its reminders and outbox messages would not be processed. The node with
+ * Until then, as after a full cluster restart, its reminders and outbox messages would not be processed. The host with
  * the lowest address therefore checks the shards without an owner actor every 20 seconds, and whenever the set of
  * regions changes.
  */
@@ -72,7 +72,12 @@ final class DormantShardScanner extends AbstractActorWithTimers {
                 .matchEquals(
                         Tick.INSTANCE,
                         tick -> region.pekkoRegion().tell(ShardRegion.getCurrentRegionsInstance(), getSelf()))
-                .match(ShardRegion.CurrentRegions.class, current -> advanceScan(current.getRegions()))
+                .match(
+                        ShardRegion.CurrentRegions.class,
+                        current -> advanceScan(region.node()
+                                .retainHosts(
+                                        current.getRegions(),
+                                        region.typeContext().typeName())))
                 .match(ShardLocations.class, locations -> enqueueDormantShards(locations.shards()))
                 .matchEquals(LocationQueryFailed.INSTANCE, queryFailed -> lastRegionAddresses = Set.of())
                 .match(LoadSnapshotResult.class, this::onSnapshotLoaded)

@@ -51,6 +51,7 @@ public final class EntityRegion implements EntityGateway {
 
     private final ShardingNode node;
     private final EntityTypeContext typeContext;
+    private final boolean isHosting;
     private final LocalEntities entities;
     private final ShardMessageExtractor extractor;
     private final List<ShardRouter> routers;
@@ -70,8 +71,9 @@ public final class EntityRegion implements EntityGateway {
     record ShardLocation(Address address, boolean hasOwnerActor) {}
 
     /** Creates the region. It hosts no shards until {@link #start} is called. */
-    EntityRegion(ShardingNode node, EntityTypeContext typeContext, ShardingSettings settings) {
+    EntityRegion(ShardingNode node, EntityTypeContext typeContext, ShardingSettings settings, boolean isHosting) {
         this.node = node;
+        this.isHosting = isHosting;
         this.typeContext = typeContext;
         this.entities = new LocalEntities(
                 node.system(),
@@ -114,6 +116,26 @@ public final class EntityRegion implements EntityGateway {
     /** Returns whether this region has ever registered with the coordinator, which it needs to locate shards. */
     public boolean isRegistered() {
         return isRegistered;
+    }
+
+    /** Sets the Pekko region of a call-only type. It receives no shards, and serves only location queries. */
+    void attachPekkoRegion(ActorRef started) {
+        pekkoRegion.complete(started);
+    }
+
+    /** Returns whether this node may host shards of the type; false if it only calls the type. */
+    public boolean isHosting() {
+        return isHosting;
+    }
+
+    /** Returns whether this node only calls the type, and no member hosts it. */
+    boolean hasNoHost() {
+        return !isHosting && !node.isHostedByAnyMember(typeContext.typeName());
+    }
+
+    /** Describes the condition of {@link #hasNoHost}, as a clause for an error message. */
+    String describeNoHost() {
+        return "no member hosts " + typeContext.typeName() + ", and this node only calls it";
     }
 
     ShardingNode node() {
@@ -267,6 +289,9 @@ public final class EntityRegion implements EntityGateway {
                 && node.lease().isValid()) { // Without a lease, the other members may have moved the shard.
             return CompletableFuture.completedFuture(Optional.of(knownOwner.address()));
         }
+        if (hasNoHost()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
         String shard = extractor.shardOf(id).toString();
         return queryShardLocations()
                 .thenApply(owners -> Optional.ofNullable(owners.get(shard))
@@ -284,7 +309,10 @@ public final class EntityRegion implements EntityGateway {
         if (present != null) {
             return present.copy();
         }
-        Patterns.ask(pekkoRegion(), new ShardRegion.GetClusterShardingStats(REGION_STATS_TIMEOUT), STATS_QUERY_TIMEOUT)
+        pekkoRegion
+                .thenCompose(actor -> Patterns.ask(
+                        actor, new ShardRegion.GetClusterShardingStats(REGION_STATS_TIMEOUT), STATS_QUERY_TIMEOUT))
+                .orTimeout(STATS_QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .thenApply(stats -> locationsByShard((ShardRegion.ClusterShardingStats) stats))
                 .whenComplete((owners, failure) -> {
                     pendingLocationQuery.set(null);

@@ -118,6 +118,14 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
      */
     @Override
     public @Nullable Activation send(RequestDelivery delivery, @Nullable Activation cachedActivation) {
+        if (target == holdTarget && !delivery.replyTo().isOneWay() && region.hasNoHost()) {
+            // A timeout would leave the caller unsure of the outcome. A tell has no caller, so it waits for a host.
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.NOT_OWNER,
+                            delivery.label() + ": " + region.describeNoHost() + "; nothing was done");
+            return null;
+        }
         Activation activation = null;
         String rejectionReason = null;
         int ticket = gate.enter();
@@ -280,6 +288,9 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             ShardHost current = host;
             return current == null ? "" : current.describeProgress(entityId);
         }
+        if (region.hasNoHost()) {
+            return region.describeNoHost();
+        }
         synchronized (this) {
             long millis = Duration.ofNanos(System.nanoTime() - heldSinceNanos).toMillis();
             return heldMessages.isEmpty()
@@ -390,7 +401,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
                 return target.deliver(delivery);
             }
             if (!region.heldMessagePermits().tryAcquire()) {
-                return "the owner of shard " + shard + " is not known yet, and the limit of held messages is reached";
+                return region.hasNoHost()
+                        ? region.describeNoHost() + "; the limit of held messages is reached"
+                        : "the owner of shard " + shard
+                                + " is not known yet, and the limit of held messages is reached";
             }
             if (heldMessages.isEmpty()) {
                 heldSinceNanos = System.nanoTime();

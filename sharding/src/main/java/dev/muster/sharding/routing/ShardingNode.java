@@ -4,7 +4,6 @@ import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.NodeLease;
 import dev.muster.sharding.ShardingSettings;
-import dev.muster.sharding.codec.ProtocolRegistry;
 import dev.muster.sharding.codec.ShardingStats;
 import dev.muster.sharding.entity.ClusterFeatures;
 import dev.muster.sharding.entity.EntityTypeContext;
@@ -27,6 +26,7 @@ import dev.muster.sharding.transport.TransportHandler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +42,7 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
@@ -113,10 +114,23 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     }
 
     public EntityRegion startHosting(EntityTypeContext typeContext, ShardingSettings settings) {
-        ProtocolRegistry.of(system).register(typeContext.protocol());
-        EntityRegion region = new EntityRegion(this, typeContext, settings);
+        EntityRegion region = new EntityRegion(this, typeContext, settings, true);
         regions.put(typeContext.typeName(), region);
         region.start(settings);
+        return region;
+    }
+
+    /**
+     * Starts routing to an entity type that this node never hosts. Its Pekko region starts only when a host appears, because the coordinator needs the hosts' settings; see {@link UnhostedTypesActor}.
+     */
+    public EntityRegion startCalling(EntityTypeContext typeContext, ShardingSettings settings) {
+        if (TypeRoles.hostsType(cluster.getSelfRoles(), typeContext.typeName())) {
+            throw new IllegalArgumentException(
+                    typeContext.typeName()
+                            + " cannot be call-only, because the cluster roles of this node advertise it as a host; register the type with Node.Builder.calls");
+        }
+        EntityRegion region = new EntityRegion(this, typeContext, settings, false);
+        regions.put(typeContext.typeName(), region);
         return region;
     }
 
@@ -186,25 +200,45 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     }
 
     /**
-     * Returns the actor that routes locate requests to the shard owners, normally Pekko's local region. That region
-     * stops before the node does, so a leaving node uses a random other member that hosts the type.
+     * Returns the actor that routes locate requests to the shard owners, normally Pekko's local region. That region stops before the node does, so a leaving node uses a random other member that hosts the type. A call-only node always does, because its own region would buffer the requests while there is no host, and delay the shutdown.
      */
     ActorRef locatorFor(EntityRegion region) {
-        List<Member> others = new ArrayList<>();
-        if (gracefulLeave.isHandingOff()) {
-            cluster.state().getMembers().forEach(member -> {
-                if (member.status().equals(MemberStatus.up())
-                        && !member.equals(cluster.selfMember())
-                        && TypeRoles.hostsType(
-                                member.getRoles(), region.typeContext().typeName())) {
-                    others.add(member);
-                }
-            });
+        if (region.isHosting() && !gracefulLeave.isHandingOff()) {
+            return region.pekkoRegion();
         }
-        return others.isEmpty()
-                ? region.pekkoRegion()
-                : controlActorOf(idOf(others.get(ThreadLocalRandom.current().nextInt(others.size()))
-                        .uniqueAddress()));
+        List<Member> hosts = otherAvailableHosts(region.typeContext().typeName());
+        if (hosts.isEmpty()) {
+            return region.isHosting() ? region.pekkoRegion() : system.provider().ignoreRef();
+        }
+        return controlActorOf(idOf(
+                hosts.get(ThreadLocalRandom.current().nextInt(hosts.size())).uniqueAddress()));
+    }
+
+    /** Returns the other members that host an entity type and are up and reachable. */
+    private List<Member> otherAvailableHosts(String typeName) {
+        CurrentClusterState state = cluster.state();
+        Set<Member> unreachable = state.getUnreachable();
+        List<Member> hosts = new ArrayList<>();
+        for (Member member : state.getMembers()) {
+            if (member.status().equals(MemberStatus.up())
+                    && !member.equals(cluster.selfMember())
+                    && !unreachable.contains(member)
+                    && TypeRoles.hostsType(member.getRoles(), typeName)) {
+                hosts.add(member);
+            }
+        }
+        return hosts;
+    }
+
+    /** Returns those of the addresses that do not belong to a member that only calls or coordinates the type. */
+    Set<Address> retainHosts(Set<Address> addresses, String typeName) {
+        Set<Address> hosts = new HashSet<>(addresses);
+        for (Member member : cluster.state().getMembers()) {
+            if (!TypeRoles.hostsType(member.getRoles(), typeName)) {
+                hosts.remove(member.address());
+            }
+        }
+        return hosts;
     }
 
     /**
@@ -220,10 +254,12 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
         }
     }
 
-    /** Passes a locate request from a leaving member to Pekko's local region. */
+    /** Passes a locate request from a leaving or call-only member to Pekko's local region. The last host drops it while it leaves, because its region would delay the shutdown until the shard had a new home. */
     void forwardLocateRequest(LocateShard request) {
         EntityRegion region = regions.get(request.type());
-        if (region != null) {
+        boolean isLastHostLeaving = gracefulLeave.isHandingOff()
+                && otherAvailableHosts(request.type()).isEmpty();
+        if (region != null && region.isHosting() && !isLastHostLeaving) {
             region.pekkoRegion().tell(request, ActorRef.noSender());
         }
     }
@@ -237,7 +273,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
                                 + ShardControlActor.NAME);
     }
 
-    /** Returns the region of an entity type, or null if this node does not host the type. */
+    /** Returns the region of an entity type, or null if this node neither hosts nor calls the type. */
     @Override
     public @Nullable EntityRegion gateway(String typeName) {
         return regions.get(typeName);
@@ -246,7 +282,8 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     /** Returns whether any member hosts an entity type. */
     @Override
     public boolean isHostedByAnyMember(String typeName) {
-        if (regions.containsKey(typeName)) {
+        EntityRegion region = regions.get(typeName);
+        if (region != null && region.isHosting()) {
             return true;
         }
         for (Member member : cluster.state().getMembers()) {

@@ -5,6 +5,7 @@ import dev.muster.sharding.Remember;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.placement.TypeRoles;
 import org.apache.pekko.actor.AbstractActor;
+import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
@@ -59,7 +60,11 @@ final class UnhostedTypesActor extends AbstractActor {
 
     private void startRegionIfAbsent(String typeName, Remember remember) {
         if (node.handOffCoordinator(typeName).isEmpty()) {
-            PekkoSharding.start(node, typeName, remember, Props.empty(), settings);
+            ActorRef pekkoRegion = PekkoSharding.start(node, typeName, remember, Props.empty(), settings);
+            EntityRegion callOnly = node.gateway(typeName);
+            if (callOnly != null) {
+                callOnly.attachPekkoRegion(pekkoRegion);
+            }
             LOG.info("[{}] is hosted only by other members; this node can still coordinate its shards", typeName);
         }
     }

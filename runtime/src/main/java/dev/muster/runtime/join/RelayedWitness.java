@@ -1,0 +1,162 @@
+package dev.muster.runtime.join;
+
+import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.NodeId;
+import dev.muster.membership.Witness;
+import dev.muster.membership.swim.MembershipView;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.pekko.actor.AbstractActor;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.pattern.Patterns;
+
+/**
+ * Gives a member without a store access to the cluster record, through any member that has one. Thread safe.
+ *
+ * <p>Only a recorded voter may change the record, and a new member gets no lease until it is recorded. Without this relay, a cluster whose hosts had all gone would have only voters that cannot write, and could never admit a host again. The relay does not change the protocol: the store still performs each compare-and-set, and a lost request or reply is a store timeout like any other.
+ */
+public final class RelayedWitness implements Witness {
+    /** The role of the members that relay requests to their store. */
+    public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "record-relay";
+
+    private static final String ACTOR_NAME = "muster-record-relay";
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+    /** Requests a read. Any other request is an encoded record to write. */
+    private static final byte[] READ = new byte[0];
+
+    /** The reply to a request that failed in the store. Any other reply is an encoded record. */
+    private static final byte[] FAILED = new byte[0];
+
+    private final ActorSystem system;
+    private final AtomicBoolean hasBeenRead = new AtomicBoolean();
+
+    RelayedWitness(ActorSystem system) {
+        this.system = system;
+    }
+
+    /** Starts relaying the requests of other members to this node's store. */
+    static void serve(ActorSystem system, Witness store) {
+        ((ExtendedActorSystem) system)
+                .systemActorOf(Props.create(RelayActor.class, () -> new RelayActor(store)), ACTOR_NAME);
+    }
+
+    /** Cluster formation reads first, before this node can reach any store. It is told that no record is kept, and so proceeds without one and does not read again. Later reads fail while there is no relay, and are retried. */
+    @Override
+    public CompletionStage<ClusterRecord> read() {
+        boolean isFormation = !hasBeenRead.getAndSet(true) && findRelays().isEmpty();
+        return isFormation ? CompletableFuture.completedFuture(ClusterRecord.UNKEPT) : askAnyRelay(READ);
+    }
+
+    @Override
+    public CompletionStage<ClusterRecord> replace(ClusterRecord next) {
+        return askAnyRelay(encode(next));
+    }
+
+    private List<Member> findRelays() {
+        CurrentClusterState state = Cluster.get(system).state();
+        Set<Member> unreachable = state.getUnreachable();
+        List<Member> relays = new ArrayList<>();
+        for (Member member : state.getMembers()) {
+            if (member.hasRole(ROLE) && !member.status().equals(MemberStatus.down()) && !unreachable.contains(member)) {
+                relays.add(member);
+            }
+        }
+        return relays;
+    }
+
+    private CompletionStage<ClusterRecord> askAnyRelay(byte[] request) {
+        List<Member> relays = findRelays();
+        if (relays.isEmpty()) {
+            return CompletableFuture.failedFuture(new IllegalStateException("no reachable member has a store"));
+        }
+        Member relay = relays.get(ThreadLocalRandom.current().nextInt(relays.size()));
+        return Patterns.ask(system.actorSelection(relay.address() + "/system/" + ACTOR_NAME), request, TIMEOUT)
+                .thenApply(reply -> {
+                    if (reply instanceof byte[] bytes && bytes.length > 0) {
+                        return decode(bytes);
+                    }
+                    throw new IllegalStateException(relay.address().hostPort() + " failed to reach its store");
+                });
+    }
+
+    private static byte[] encode(ClusterRecord record) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (DataOutputStream out = new DataOutputStream(bytes)) {
+            out.writeLong(record.revision());
+            out.writeLong(record.clusterId());
+            writeNodes(out, record.voters());
+            writeNodes(out, record.out());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    private static void writeNodes(DataOutputStream out, Collection<NodeId> nodes) throws IOException {
+        out.writeShort(nodes.size());
+        for (NodeId node : nodes) {
+            out.writeUTF(node.host());
+            out.writeInt(node.port());
+            out.writeLong(node.uid());
+        }
+    }
+
+    private static ClusterRecord decode(byte[] bytes) {
+        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
+            return new ClusterRecord(in.readLong(), in.readLong(), new TreeSet<>(readNodes(in)), readNodes(in));
+        } catch (IOException e) {
+            throw new UncheckedIOException("Received a malformed cluster record", e);
+        }
+    }
+
+    private static List<NodeId> readNodes(DataInputStream in) throws IOException {
+        List<NodeId> nodes = new ArrayList<>();
+        for (int remaining = in.readUnsignedShort(); remaining > 0; remaining--) {
+            nodes.add(new NodeId(in.readUTF(), in.readInt(), in.readLong()));
+        }
+        return nodes;
+    }
+
+    private static final class RelayActor extends AbstractActor {
+        private final Witness store;
+
+        RelayActor(Witness store) {
+            this.store = store;
+        }
+
+        @Override
+        public Receive createReceive() {
+            return receiveBuilder().match(byte[].class, this::onRequest).build();
+        }
+
+        private void onRequest(byte[] request) {
+            ActorRef requester = getSender();
+            CompletionStage<?> unused = CompletableFuture.completedFuture(request)
+                    .thenCompose(bytes -> bytes.length == 0 ? store.read() : store.replace(decode(bytes)))
+                    .whenComplete((record, failure) ->
+                            requester.tell(failure == null ? encode(record) : FAILED, ActorRef.noSender()));
+        }
+    }
+}
