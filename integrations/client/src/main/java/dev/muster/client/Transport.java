@@ -190,6 +190,7 @@ final class Transport {
     }
 
     /** Logs the failure of a call whose result nobody reads, and lets {@link #close} wait for it. */
+    @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
     void trackTell(CompletableFuture<?> call) {
         CompletableFuture<?> logged = call.handle((reply, failure) -> {
             if (failure != null) {
