@@ -49,9 +49,15 @@ final class OpenApiScalars {
         return JsonNodeFactory.instance.objectNode().put("type", type);
     }
 
-    static ObjectNode anyOf(ObjectNode first, ObjectNode second) {
+    private static ObjectNode oneOf(ObjectNode first, ObjectNode second) {
         ObjectNode schema = JsonNodeFactory.instance.objectNode();
-        schema.putArray("anyOf").add(first).add(second);
+        schema.putArray("oneOf").add(first).add(second);
+        return schema;
+    }
+
+    static ObjectNode orNull(ObjectNode value) {
+        ObjectNode schema = JsonNodeFactory.instance.objectNode();
+        schema.putArray("anyOf").add(value).add(ofType("null"));
         return schema;
     }
 
@@ -77,9 +83,13 @@ final class OpenApiScalars {
                         isInput ? integer("int64", Long.MIN_VALUE, Long.MAX_VALUE) : safeInteger(),
                         integerPattern(Long.MAX_VALUE));
             case BIG_INTEGER -> largeInteger(isInput ? ofType("integer") : safeInteger(), INTEGER);
-            case BIG_DECIMAL -> isInput ? anyOf(ofType("number"), matching(DECIMAL)) : matching(DECIMAL);
-            case FLOAT -> floatingPoint("float", Double.parseDouble(Float.toString(Float.MAX_VALUE)), isInput);
-            case DOUBLE -> floatingPoint("double", Double.MAX_VALUE, isInput);
+            case BIG_DECIMAL -> isInput ? oneOf(ofType("number"), matching(DECIMAL)) : matching(DECIMAL);
+            case FLOAT ->
+                isInput
+                        ? number("float").put("minimum", -Float.MAX_VALUE).put("maximum", Float.MAX_VALUE)
+                        : orNonFinite(number("float"));
+            // The range of a double is implied, and openapi-generator overflows if it is stated.
+            case DOUBLE -> isInput ? number("double") : orNonFinite(number("double"));
             case CHARACTER -> matching("[\\u0000-\\uFFFF]");
             case STRING -> ofType("string");
             case UUID -> ofType("string").put("format", "uuid");
@@ -130,16 +140,17 @@ final class OpenApiScalars {
     }
 
     private static ObjectNode largeInteger(ObjectNode number, String pattern) {
-        return anyOf(number, matching(pattern))
+        return oneOf(number, matching(pattern))
                 .put(
                         "description",
                         "An integer. Beyond 2^53 - 1, where JavaScript loses digits, it is sent as a string.");
     }
 
-    private static ObjectNode floatingPoint(String format, double max, boolean isInput) {
-        ObjectNode number = ofType("number").put("format", format);
-        return isInput
-                ? number.put("minimum", -max).put("maximum", max)
-                : anyOf(number, ofConstants(List.of("NaN", "Infinity", "-Infinity")));
+    private static ObjectNode number(String format) {
+        return ofType("number").put("format", format);
+    }
+
+    private static ObjectNode orNonFinite(ObjectNode number) {
+        return oneOf(number, ofConstants(List.of("NaN", "Infinity", "-Infinity")));
     }
 }

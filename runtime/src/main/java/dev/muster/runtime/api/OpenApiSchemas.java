@@ -62,7 +62,7 @@ final class OpenApiSchemas {
                     qualify(choice.name(), javaType),
                     () -> OpenApiScalars.ofConstants(choice.constants()));
         } else if (shape instanceof ValueShape.OrNull nullable) {
-            return OpenApiScalars.anyOf(convert(nullable.value(), isInput), OpenApiScalars.ofType("null"));
+            return OpenApiScalars.orNull(convert(nullable.value(), isInput));
         } else if (shape instanceof ValueShape.Sequence sequence) {
             return convertSequence(sequence, isInput);
         } else if (shape instanceof ValueShape.Dictionary dictionary) {
@@ -84,7 +84,7 @@ final class OpenApiSchemas {
     /** Alternatives get a name, because some generators would otherwise create a class for each use. */
     private ObjectNode convertScalar(Scalar scalar, boolean isInput) {
         ObjectNode schema = OpenApiScalars.of(scalar, isInput);
-        if (!schema.has("anyOf")) {
+        if (!schema.has("oneOf")) {
             return schema;
         }
         String name = scalar.name().toLowerCase(Locale.ROOT) + " value";
