@@ -1,6 +1,7 @@
 package dev.muster.samples.tickets;
 
 import dev.muster.runtime.Node;
+import dev.muster.runtime.api.Api;
 import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.runtime.web.WebRequest;
@@ -27,6 +28,7 @@ public final class TicketShop {
         return Node.named("tickets")
                 .entity(Concert.class, Concert::new)
                 .entity(Customer.class, Customer::new)
+                .entity(Listing.class, Listing::new)
                 .entity(Order.class, Order::new)
                 .consumer("tickets", Concert.class, (event, sender) -> {
                     if (!event.isGap() && event.event() instanceof Concert.Sold sold) {
@@ -39,12 +41,19 @@ public final class TicketShop {
                 });
     }
 
-    /** Serves the shop until the process exits. The optional argument is the HTTP port, 8090 by default. */
+    /**
+     * Serves the shop until the process exits. The optional arguments are the port of the seat map, 8090 by default, and
+     * the port of the JSON API, a free one by default.
+     */
     public static void main(String[] arguments) {
         int port = arguments.length == 0 ? 8090 : Integer.parseInt(arguments[0]);
+        int apiPort = arguments.length < 2 ? 0 : Integer.parseInt(arguments[1]);
         Path data = Path.of(System.getProperty("muster.demo.folder", "data")).resolve("tickets");
-        Node node =
-                nodeBuilder().data(data).web(port, TicketShop::registerRoutes).startOrExit();
+        Node node = nodeBuilder()
+                .data(data)
+                .web(port, TicketShop::registerRoutes)
+                .api(apiPort, TicketShop::exposeRequests)
+                .startOrExit();
         Runtime.getRuntime().addShutdownHook(new Thread(node::close));
         String baseUrl = node.webAddress().toString();
         System.out.println("The shop is open at " + baseUrl);
@@ -57,6 +66,19 @@ public final class TicketShop {
         System.out.println("  curl " + baseUrl + "/orders/1");
         System.out.println("  curl " + baseUrl + "/customers/ann");
         System.out.println("  curl -N " + baseUrl + "/concerts/jazz/seats");
+        System.out.println("The JSON API for other programs is described at " + node.apiAddress() + "/openapi.json");
+    }
+
+    /**
+     * Lists what programs on this machine may send; holding and selling seats stays internal. A real shop would also
+     * authenticate its callers, and check the customer and the price of a plan in {@link Api#authorize}.
+     */
+    static void exposeRequests(Api api) {
+        api.describedAs("Ticket shop", "1")
+                .exposeQueries(Concert.class, Concert.Taken.class)
+                .expose(Customer.class, Customer.Deposit.class, Customer.Show.class)
+                .expose(Listing.class, Listing.Announce.class, Listing.Show.class)
+                .exposeWorkflow(Order.class, Order.CheckOut.class);
     }
 
     static void registerRoutes(Node node, Routes routes) {
