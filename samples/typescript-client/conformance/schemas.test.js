@@ -47,7 +47,7 @@ const samples = [
   ...["2030-01-31", "2030-13-31", "2030-01-31T09:30:00", "09:30", "25:30", "09:30:00+01:00", "2030-01", "--01-31"],
   ...["PT0.5S", "PT-1H-30M", "P", "P2D", "P1Y2M3D", "+01:00", "Europe/Paris", "EUR", "en-US"],
   ...[[], [1, "2"], ["RED", "RED"], [null]],
-  ...[{}, { RED: 1 }, { RED: null }, { 7: 1 }, { "07": 1 }, { 2147483648: 1 }, { [uuid]: 1 }],
+  ...[{}, { RED: 1 }, { RED: null }, { 7: 1 }, { "07": 1 }, { 2147483648: 1 }, { [uuid]: 1 }, { "2030-01-31": 1 }],
   ...[leaf, { weight: 1 }, { ...leaf, extra: 1 }, { "@type": "Leaf" }, { "@type": "Other" }],
   ...[{ "@type": "Color", value: "RED" }, { "@type": "Color", value: "PINK" }, { "@type": "Color" }],
   ...[{ "@type": "Branch", children: [leaf, { "@type": "Branch", children: [] }] }, { "@type": "Branch", children: [{}] }],
@@ -85,12 +85,21 @@ for (const field of Object.keys(document.components.schemas.EchoValuesInput.prop
   });
 }
 
-test("Ajv and the server agree on the largest set", async () => {
-  const [largest, tooLarge] = [10_000, 10_001].map((size) => ({ values: { set: Array(size).fill("RED") } }));
+const dates = (size) => Array.from({ length: size }, (_, day) => new Date(day * 864e5).toISOString().slice(0, 10));
+const limits = [
+  ["a set", 10_000, (size) => ({ dates: dates(size) })],
+  ["a map", 10_000, (size) => ({ byDate: Object.fromEntries(dates(size).map((date) => [date, 1])) })],
+  ["a map key", 1000, (size) => ({ byText: { ["x".repeat(size)]: 1 } })],
+];
 
-  assert.deepEqual([isRequest(largest), (await post("Send", largest)).status], [true, 200]);
-  assert.deepEqual([isRequest(tooLarge), (await post("Send", tooLarge)).status], [false, 400]);
-});
+for (const [subject, limit, create] of limits) {
+  test(`Ajv and the server agree on the size limit of ${subject}`, async () => {
+    const [largest, tooLarge] = [limit, limit + 1].map((size) => ({ values: create(size) }));
+
+    assert.deepEqual([isRequest(largest), (await post("Send", largest)).status], [true, 200]);
+    assert.deepEqual([isRequest(tooLarge), (await post("Send", tooLarge)).status], [false, 400]);
+  });
+}
 
 test("Ajv accepts a reply that is not a finite number", async () => {
   const { schema } = document.paths["/entities/Echo/{id}/Invert"].post.responses[200].content["application/json"];

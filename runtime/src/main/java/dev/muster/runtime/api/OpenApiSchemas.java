@@ -25,7 +25,10 @@ import java.util.function.Supplier;
  */
 final class OpenApiSchemas {
     private static final String REFERENCE_PREFIX = "#/components/schemas/";
-    private static final int MAX_STRUCTURED_SET_ELEMENTS = 10_000;
+
+    // The limits that JsonCodec applies to requests. OpenApiToolsTest fails if they differ.
+    private static final int MAX_HASHED_ENTRIES = 10_000;
+    private static final int MAX_KEY_CHARS = 1000;
 
     private final OpenApiNames names = new OpenApiNames();
     private final Map<Key, String> namesByKey = new HashMap<>();
@@ -42,8 +45,9 @@ final class OpenApiSchemas {
         return reference(new Key(name, false, false), name, () -> schema);
     }
 
+    /** Returns the schema of a whole body, which is never null. */
     ObjectNode ofInput(ValueShape shape) {
-        return convert(shape, true);
+        return convert(shape instanceof ValueShape.OrNull nullable ? nullable.value() : shape, true);
     }
 
     ObjectNode ofOutput(ValueShape shape) {
@@ -95,8 +99,8 @@ final class OpenApiSchemas {
     private ObjectNode convertSequence(ValueShape.Sequence sequence, boolean isInput) {
         ObjectNode schema = OpenApiScalars.ofType("array");
         schema.set("items", convert(sequence.element(), isInput));
-        if (isInput && sequence.isSet() && !(sequence.element() instanceof Scalar)) {
-            schema.put("maxItems", MAX_STRUCTURED_SET_ELEMENTS);
+        if (isInput && sequence.isSet() && hasEntryLimit(sequence.element())) {
+            schema.put("maxItems", MAX_HASHED_ENTRIES);
         }
         return schema;
     }
@@ -110,9 +114,18 @@ final class OpenApiSchemas {
                     OpenApiScalars.ofIntegerText(key == Scalar.INT ? Integer.MAX_VALUE : Long.MAX_VALUE));
         } else if (key != Scalar.STRING) {
             schema.set("propertyNames", convert(key, isInput));
+        } else if (isInput) {
+            schema.set("propertyNames", OpenApiScalars.ofType("string").put("maxLength", MAX_KEY_CHARS));
+        }
+        if (isInput && hasEntryLimit(key)) {
+            schema.put("maxProperties", MAX_HASHED_ENTRIES);
         }
         schema.set("additionalProperties", convert(dictionary.value(), isInput));
         return schema;
+    }
+
+    private static boolean hasEntryLimit(ValueShape key) {
+        return !(key instanceof Scalar) && !(key instanceof ValueShape.Enumeration);
     }
 
     private ObjectNode convertProperties(Map<String, Property> properties, boolean isInput) {

@@ -84,6 +84,8 @@ public final class Echo extends Entity<Echo> {
             Optional<List<Long>> list,
             Optional<List<Optional<Long>>> sparseList,
             Optional<Set<Color>> set,
+            Optional<Set<LocalDate>> dates,
+            Optional<Map<LocalDate, Long>> byDate,
             Optional<Map<String, Optional<Long>>> byText,
             Optional<Map<Integer, Long>> byInt,
             Optional<Map<Color, Long>> byColor,
