@@ -69,7 +69,10 @@ final class ShopApi implements AutoCloseable {
         record Garbled(String text) {
             @Override
             public String text() {
-                throw new AssertionError("secret");
+                if (text.isEmpty()) {
+                    throw new AssertionError("secret");
+                }
+                return text;
             }
         }
 

@@ -123,7 +123,7 @@ class JsonPropertiesTest {
 
     private void mutate(ValueShape declared, JsonNode value, String path, Consumer<JsonNode> replace) {
         ValueShape shape = declared instanceof ValueShape.OrNull nullable ? nullable.value() : declared;
-        if (shape == declared) {
+        if (!(declared instanceof ValueShape.OrNull)) {
             replace.accept(raw("null"));
             assertRefused("null", path);
         }
