@@ -45,7 +45,7 @@ final class FakeServer implements AutoCloseable {
     record Received(String target, Map<String, String> headers, String body) {}
 
     FakeServer(Step... script) throws IOException {
-        this(new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1")), "http", script);
+        this(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()), "http", script);
     }
 
     FakeServer(ServerSocket listener, String scheme, Step... script) {

@@ -40,7 +40,7 @@ abstract class FakeServerFixture {
     /** Returns the URL of a port that this test holds but does not listen on. */
     String refusingUrl() throws IOException {
         Socket reserved = closeLater(new Socket());
-        reserved.bind(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0));
+        reserved.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         return "http://127.0.0.1:" + reserved.getLocalPort();
     }
 

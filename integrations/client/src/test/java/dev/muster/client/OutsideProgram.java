@@ -37,7 +37,7 @@ public final class OutsideProgram {
                             .await(new Mirror.Echo(order))
                             .equals(order));
             EntityRef<Counter> counter = client.entity(Counter.class, "outside");
-            results.add("void " + counter.await(new Counter.Reset()));
+            results.add("void " + (counter.await(new Counter.Reset()) == null));
             results.add("durable " + counter.once("k").await(new Counter.Add(2)));
             results.add(
                     "event sourced " + client.entity(Account.class, "outside").await(new Account.Deposit(3)));

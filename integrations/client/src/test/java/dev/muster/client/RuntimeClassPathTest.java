@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,12 +59,13 @@ class RuntimeClassPathTest extends FakeServerFixture {
     }
 
     @Test
+    @Tag("slow")
     void every_kind_of_entity_can_be_called(@TempDir Path data) throws Exception {
         try (Node node = ShopNode.start(data)) {
             assertThat(run("callEveryKind", node.apiAddress().toString()))
                     .isEqualTo(List.of(
                             "plain true",
-                            "void null",
+                            "void true",
                             "durable 2",
                             "event sourced 3",
                             "status NEW",

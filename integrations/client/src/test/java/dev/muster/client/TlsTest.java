@@ -53,7 +53,7 @@ class TlsTest extends FakeServerFixture {
 
     private FakeServer tlsServer() throws IOException {
         return closeLater(new FakeServer(
-                context.getServerSocketFactory().createServerSocket(0, 50, InetAddress.getByName("127.0.0.1")),
+                context.getServerSocketFactory().createServerSocket(0, 50, InetAddress.getLoopbackAddress()),
                 "https",
                 FakeServer.reply("1")));
     }
