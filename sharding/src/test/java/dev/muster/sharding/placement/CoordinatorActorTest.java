@@ -143,7 +143,8 @@ class CoordinatorActorTest {
         ClusterShardingSettings settings = ClusterShardingSettings.create(system);
         ActorRef replicator = store.getRef();
         coordinator = system.actorOf(Props.create(
-                CoordinatorActor.class, () -> new CoordinatorActor("Door", settings, allocation, replicator, 5)));
+                CoordinatorActor.class,
+                () -> new CoordinatorActor("Door", settings, allocation, replicator, 5, Option.empty())));
         return store.expectMsgClass(Replicator.Get.class);
     }
 
