@@ -168,15 +168,16 @@ public final class ApiDispatcher implements AutoCloseable {
         access.authorize(new ApiCall(
                 node, caller, operation.type(), target.id(), RequestJson.bodyOf(request), target.isWatch()));
 
+        EntityRef<E> receiver = OutsideCalls.keepingVersion(entity, operation.json(), json);
         if (target.isWatch()) {
             return respondWith(ApiResponse.stream(
-                    Objects.requireNonNull(operation.watchEncoding()).eventsOf(entity.watch(request))));
+                    Objects.requireNonNull(operation.watchEncoding()).eventsOf(receiver.watch(request))));
         } else if (idempotency != null) {
             OutsideCalls.Sent sent = new OutsideCalls.Sent(operation.json().name(), json);
             return parent ->
-                    idempotency.send(entity, request, sent, timeout, parent).thenApply(operation::toResponse);
+                    idempotency.send(receiver, request, sent, timeout, parent).thenApply(operation::toResponse);
         }
-        return parent -> OutsideCalls.ask(entity, request, timeout, parent).thenApply(operation::toResponse);
+        return parent -> OutsideCalls.ask(receiver, request, timeout, parent).thenApply(operation::toResponse);
     }
 
     /** The ask would fail too, but with the same exception as for a broken reply, whose outcome is unknown. */

@@ -4,6 +4,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.json.RequestJson;
 import dev.muster.sharding.observation.Tracer;
 import dev.muster.sharding.request.IdempotencyKey;
 import dev.muster.sharding.request.KeyRefusal;
@@ -31,6 +32,15 @@ public final class OutsideCalls {
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared, and a copy of each body would be wasted.
     public record Sent(String name, byte[] json) {}
+
+    /**
+     * Returns the reference through which to send or watch the request in {@code json}. A legacy version is forwarded as
+     * it came, and upcast by the entity's owner. During a rollout, the owner may support only that version.
+     */
+    public static <E extends Entity<E>> EntityRef<E> keepingVersion(
+            EntityRef<E> entity, RequestJson version, byte[] json) {
+        return version.isLegacy() ? targetOf(entity).sendingLegacy(version.encodeLegacy(json)) : entity;
+    }
 
     /** Like {@link EntityRef#ask(Request, Duration)}. The ask has a span only if {@code parent} is not null. */
     public static <E extends Entity<E>, R> CompletionStage<R> ask(

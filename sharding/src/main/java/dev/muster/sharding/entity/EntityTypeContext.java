@@ -81,7 +81,11 @@ public record EntityTypeContext(
 
     /** Encodes a request and checks it against the size limit. */
     public EncodedValue encodeRequest(Object request) {
-        EncodedValue encoded = protocol.encodeRequest(request);
+        return requireFits(request, protocol.encodeRequest(request));
+    }
+
+    /** Returns an encoding of a request, or throws {@link UnserializableMessage} if it is too large to send. */
+    public EncodedValue requireFits(Object request, EncodedValue encoded) {
         messageLimit.requireFits(WireNames.displayName(request.getClass()), encoded.cbor());
         return encoded;
     }

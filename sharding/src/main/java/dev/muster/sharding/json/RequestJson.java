@@ -132,6 +132,12 @@ public final class RequestJson {
         }
     }
 
+    /** Encodes a body that {@link #readRequest} has accepted, without upcasting it. This must be a legacy version. */
+    public EncodedValue encodeLegacy(byte[] json) {
+        Object value = body.readStrictly(json.length == 0 ? EMPTY_OBJECT : json);
+        return new EncodedValue(name, TypeCodec.of(requestClass).encode(value));
+    }
+
     /** Returns the plan if the request starts a workflow, and otherwise the request itself. */
     public static Object bodyOf(Request<?, ?> request) {
         if (request.getClass() != WORKFLOW_START) {

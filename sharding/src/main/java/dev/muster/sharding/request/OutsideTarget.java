@@ -1,7 +1,9 @@
 package dev.muster.sharding.request;
 
 import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.observation.Tracer;
 import java.time.Duration;
@@ -11,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /** An entity as the target of requests from outside the cluster. Thread safe. */
 public interface OutsideTarget<E extends Entity<E>> {
     TypeProtocol protocol();
+
+    /** Returns a reference for one ask or watch, which sends {@code legacy} in place of the request it is upcast to. */
+    EntityRef<E> sendingLegacy(EncodedValue legacy);
 
     /**
      * Sends a request as {@code ask} does, or as {@code once} does if there is a key.

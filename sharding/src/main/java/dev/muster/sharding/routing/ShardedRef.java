@@ -46,25 +46,34 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
      * active on another node.
      */
     private final @Nullable EntityBehavior sender;
+    /** The encoding that asks and watches send instead of their argument; see {@link #sendingLegacy}. */
+    private final @Nullable EncodedValue legacyRequest;
     /** The local activation that received the last message, cached to save a lookup. */
     private volatile @Nullable Activation cachedActivation;
 
-    private ShardedRef(EntityGateway gateway, String id, @Nullable EntityBehavior sender) {
+    private ShardedRef(
+            EntityGateway gateway, String id, @Nullable EntityBehavior sender, @Nullable EncodedValue legacyRequest) {
         this.gateway = gateway;
         this.route = gateway.routeTo(id);
         this.id = id;
         this.sender = sender;
+        this.legacyRequest = legacyRequest;
     }
 
     /** Creates a reference for a caller that is not an entity. */
     public static <E extends Entity<E>> ShardedRef<E> forExternalCaller(EntityGateway gateway, String id) {
-        return new ShardedRef<>(gateway, id, null);
+        return new ShardedRef<>(gateway, id, null, null);
     }
 
     /** Creates a reference for use by the entity {@code sender}, which may defer its outgoing messages. */
     public static <E extends Entity<E>> ShardedRef<E> forEntitySender(
             EntityGateway gateway, String id, EntityBehavior sender) {
-        return new ShardedRef<>(gateway, id, sender);
+        return new ShardedRef<>(gateway, id, sender, null);
+    }
+
+    @Override
+    public EntityRef<E> sendingLegacy(EncodedValue legacy) {
+        return new ShardedRef<>(gateway, id, sender, legacy);
     }
 
     @Override
@@ -130,7 +139,10 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
 
     @Override
     public <R> LivePublisher<R> watch(Request<E, R> query) {
-        return Feeds.watch(this, gateway.typeContext().encodeRequest(query), query.getClass());
+        EncodedValue encoded = legacyRequest == null
+                ? gateway.typeContext().encodeRequest(query)
+                : gateway.typeContext().requireFits(query, legacyRequest);
+        return Feeds.watch(this, encoded, query.getClass());
     }
 
     /** Returns the entity's live events. Its type must be event sourced, with events of the type {@code V}. */
@@ -215,7 +227,9 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         }
         Object payload;
         try {
-            payload = gateway.typeContext().toLocalPayload(request);
+            payload = legacyRequest == null
+                    ? gateway.typeContext().toLocalPayload(request)
+                    : gateway.typeContext().requireFits(request, legacyRequest);
         } catch (UnserializableMessage unserializable) {
             return failBeforeSending(unserializable, activity);
         }
