@@ -397,8 +397,8 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Returns the node's HTTP API in a form that the application's own web server can serve, or an empty value if the node
-     * was built without {@link Builder#api(Consumer)}.
+     * Returns the node's HTTP API in a form that the application's own web server can serve, or an empty value if the
+     * node was built without {@link Builder#api(Consumer)}.
      */
     public Optional<ApiHandler> apiHandler() {
         return components.api().handler();
@@ -672,8 +672,9 @@ public final class Node implements AutoCloseable {
         }
 
         /**
-         * Declares an HTTP API through which callers outside the cluster send requests to entities. It is served by the Spring
-         * Boot starter, through {@link Node#apiHandler}, or on {@code muster.api.port} if that is set. Several calls add up.
+         * Declares an HTTP API through which callers outside the cluster send requests to entities. It is served by the
+         * Spring Boot starter, through {@link Node#apiHandler}, or on {@code muster.api.port} if that is set. Several
+         * calls add up.
          *
          * @param declarations exposes requests and sets the access rules; called on the starting thread
          */
@@ -683,8 +684,8 @@ public final class Node implements AutoCloseable {
         }
 
         /**
-         * Declares an HTTP API as {@link #api(Consumer)} does, and serves it on a port of its own. The server listens on
-         * {@code muster.api.host}, which is the loopback address by default.
+         * Declares an HTTP API as {@link #api(Consumer)} does, and serves it on a port of its own. The server listens
+         * on {@code muster.api.host}, which is the loopback address by default.
          *
          * @param port the port to listen on, or 0 to pick a free one; also set by {@code muster.api.port}
          */
@@ -758,7 +759,8 @@ public final class Node implements AutoCloseable {
 
         /**
          * Registers an entity type, so that this node can host its entities and send requests to them. Register the
-         * same types on all nodes that host any, here or with {@link #calls}, except during a rolling release that adds or removes one.
+         * same types on all nodes that host any, here or with {@link #calls}, except during a rolling release that adds
+         * or removes one.
          *
          * @param type the entity class
          * @param factory creates a new instance of exactly that class each time an entity is activated
@@ -769,22 +771,31 @@ public final class Node implements AutoCloseable {
             return this;
         }
 
-        /** Registers a call-only entity type with {@link EntitySettings#defaults}; see {@link #calls(Class, Supplier, EntitySettings)}. */
+        /**
+         * Registers a call-only entity type with {@link EntitySettings#defaults}; see {@link #calls(Class, Supplier,
+         * EntitySettings)}.
+         */
         public <E extends Entity<E>> Builder calls(Class<E> type, Supplier<E> factory) {
             return calls(type, factory, EntitySettings.defaults());
         }
 
         /**
-         * Registers an entity type that this node calls but never hosts. Requests go straight to the owner, with the same guarantees as from a host. While no member hosts the type, an ask fails with {@link dev.muster.sharding.NotOwner}.
+         * Registers an entity type that this node calls but never hosts. Requests go straight to the owner, with the
+         * same guarantees as from a host. While no member hosts the type, an ask fails with
+         * {@link dev.muster.sharding.NotOwner}.
          *
          * <pre>{@code
          * Node.named("shop").seeds("10.0.0.5:7355").calls(Cart.class, Cart::new).start();
          * }</pre>
          *
-         * <p>A node that hosts no type needs no store, and registers only the types that it uses. A node that hosts some types must register all others of the cluster with this method. Either is a full member, which counts toward quorums.
+         * <p>A node that hosts no type needs no store, and registers only the types that it uses. A node that hosts
+         * some types must register all others of the cluster with this method. Either is a full member, which counts
+         * toward quorums.
          *
          * @param type the entity class
-         * @param factory creates an instance of exactly that class. It is called only during startup, to read the handlers and upcasts that the constructor declares. No handler runs on this node, so the factory may pass null for dependencies that only handlers use
+         * @param factory creates an instance of exactly that class. It is called only during startup, to read the
+         *     handlers and upcasts that the constructor declares. No handler runs on this node, so the factory may pass
+         *     null for dependencies that only handlers use
          * @param settings only the settings for senders apply, such as the ask timeout and the limit of held messages
          * @throws IllegalArgumentException if the type is also registered with {@link #entity}
          */
@@ -862,7 +873,8 @@ public final class Node implements AutoCloseable {
 
         /**
          * Enables {@linkplain Node#topic topics}. They are spread over the nodes that enable them, like the entities of
-         * one more type, and need no store. A node that {@linkplain #calls only calls} uses the topics of the hosts. Off by default.
+         * one more type, and need no store. A node that {@linkplain #calls only calls} uses the topics of the hosts.
+         * Off by default.
          */
         public Builder topics() {
             declarations = declarations.withTopics();

@@ -398,7 +398,9 @@ class CallOnlyClusterTest {
                 .orElseThrow();
     }
 
-    /** Stops the nodes without leaving. They are not closed afterward, which would wait for a leave that cannot happen. */
+    /**
+     * Stops the nodes without leaving. They are not closed afterward, which would wait for a leave that cannot happen.
+     */
     private void crash(Node... victims) {
         for (Node node : victims) {
             nodes.remove(node);

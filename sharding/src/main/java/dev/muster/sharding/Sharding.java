@@ -91,13 +91,16 @@ public final class Sharding implements AutoCloseable {
     }
 
     /**
-     * Like {@link #start(ActorSystem, List, ShardingSettings)}, and also routes requests to entity types that only other members host. Shards are allocated by the roles with which members advertise their hosted types, so use this through {@code Node.Builder.calls}, which sets those roles.
+     * Like {@link #start(ActorSystem, List, ShardingSettings)}, and also routes requests to entity types that only
+     * other members host. Shards are allocated by the roles with which members advertise their hosted types, so use
+     * this through {@code Node.Builder.calls}, which sets those roles.
      *
      * @param system an actor system that is configured with Pekko's cluster provider
      * @param hosted the entity types that this node hosts
      * @param callOnly the entity types that this node calls but never hosts
      * @param settings the number of shards and the pace of rebalancing
-     * @throws IllegalArgumentException if the types do not form a valid {@link ProtocolTable}, or the node's roles do not exclude a call-only type
+     * @throws IllegalArgumentException if the types do not form a valid {@link ProtocolTable}, or the node's roles do
+     *     not exclude a call-only type
      */
     public static Sharding start(
             ActorSystem<?> system,
@@ -181,7 +184,10 @@ public final class Sharding implements AutoCloseable {
                 .thenApply(address -> address.flatMap(node::memberAt));
     }
 
-    /** Returns whether this node has registered with the shard coordinator of each entity type that it hosts, which requires that it has joined a cluster. Once true, the result stays true. */
+    /**
+     * Returns whether this node has registered with the shard coordinator of each entity type that it hosts, which
+     * requires that it has joined a cluster. Once true, the result stays true.
+     */
     public boolean isReady() {
         return regions.values().stream().filter(EntityRegion::isHosting).allMatch(EntityRegion::isRegistered);
     }
@@ -311,7 +317,10 @@ public final class Sharding implements AutoCloseable {
         return !(stored instanceof StoredDeliveryState);
     }
 
-    /** Returns the protocol of the entity types on this node, both hosted and call-only. It is the same on all nodes that run the same release and register the same types. */
+    /**
+     * Returns the protocol of the entity types on this node, both hosted and call-only. It is the same on all nodes
+     * that run the same release and register the same types.
+     */
     public ProtocolTable protocol() {
         return protocol;
     }

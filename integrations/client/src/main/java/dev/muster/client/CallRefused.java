@@ -2,7 +2,8 @@ package dev.muster.client;
 
 /**
  * Indicates that a call did not reach the entity because the caller has no access, the request is invalid or not
- * exposed, or its headers could not be prepared. The call had no effect, and repeating it unchanged is unlikely to help.
+ * exposed, or its headers could not be prepared. The call had no effect, and repeating it unchanged is unlikely to
+ * help.
  *
  * <p>This is not an {@link dev.muster.sharding.EntityException}, because it cannot occur inside a cluster.
  */

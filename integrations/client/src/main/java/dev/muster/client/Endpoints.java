@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Chooses among the base URLs of a cluster, round robin, with a circuit breaker for each. A URL that has failed gets one
- * trial call per interval until it responds again. Thread safe.
+ * Chooses among the base URLs of a cluster, round robin, with a circuit breaker for each. A URL that has failed gets
+ * one trial call per interval until it responds again. Thread safe.
  */
 final class Endpoints {
     static final long TRIAL_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();

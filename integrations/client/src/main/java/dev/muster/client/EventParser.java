@@ -6,8 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.BiConsumer;
 
 /**
- * Splits a stream into server-sent events, as in section 9.2.6 of the HTML standard. It ignores ids and retry times. Not
- * thread safe.
+ * Splits a stream into server-sent events, as in section 9.2.6 of the HTML standard. It ignores ids and retry times.
+ * Not thread safe.
  */
 final class EventParser {
     /** Allows for the name of a field, and for a problem document if the limit for replies is small. */

@@ -43,8 +43,8 @@ public final class MusterClient implements AutoCloseable {
     }
 
     /**
-     * Returns a reference to an entity or a workflow, without contacting the cluster. It differs from a reference inside
-     * the cluster in these ways:
+     * Returns a reference to an entity or a workflow, without contacting the cluster. It differs from a reference
+     * inside the cluster in these ways:
      *
      * <ul>
      *   <li>Any call can also fail with {@link CallRefused}.
@@ -62,9 +62,10 @@ public final class MusterClient implements AutoCloseable {
     }
 
     /**
-     * Waits for the tells in progress, for at most the ask timeout, and then ends all calls and watches. A call that may
-     * have taken effect fails with {@link dev.muster.sharding.AskTimeout}. Other calls, watches and all later calls fail
-     * with {@link dev.muster.sharding.NotOwner}. A client that was passed to {@link Builder#httpClient} stays open.
+     * Waits for the tells in progress, for at most the ask timeout, and then ends all calls and watches. A call that
+     * may have taken effect fails with {@link dev.muster.sharding.AskTimeout}. Other calls, watches and all later calls
+     * fail with {@link dev.muster.sharding.NotOwner}. A client that was passed to {@link Builder#httpClient} stays
+     * open.
      */
     @Override
     public void close() {
@@ -109,10 +110,10 @@ public final class MusterClient implements AutoCloseable {
         }
 
         /**
-         * Sets the source of additional headers, such as {@code Authorization} or {@code traceparent}. It is called once
-         * for each call, on the caller's thread. If it throws, or returns a header that is invalid or that the client sets
-         * itself, the call fails with {@link CallRefused}. A watch calls it on a client thread for each connection, and
-         * tries again later if it fails.
+         * Sets the source of additional headers, such as {@code Authorization} or {@code traceparent}. It is called
+         * once for each call, on the caller's thread. If it throws, or returns a header that is invalid or that the
+         * client sets itself, the call fails with {@link CallRefused}. A watch calls it on a client thread for each
+         * connection, and tries again later if it fails.
          */
         public Builder headers(Supplier<Map<String, String>> headers) {
             this.headers = Objects.requireNonNull(headers, "headers");
@@ -126,9 +127,9 @@ public final class MusterClient implements AutoCloseable {
         }
 
         /**
-         * Uses your own HTTP client, for example one with a proxy. Give it a connect timeout that is shorter than the ask
-         * timeout, so that a plain ask has time to try another URL. It cannot be combined with {@link #sslContext} or
-         * {@link #connectTimeout}.
+         * Uses your own HTTP client, for example one with a proxy. Give it a connect timeout that is shorter than the
+         * ask timeout, so that a plain ask has time to try another URL. It cannot be combined with {@link #sslContext}
+         * or {@link #connectTimeout}.
          */
         public Builder httpClient(HttpClient httpClient) {
             this.httpClient = Objects.requireNonNull(httpClient, "httpClient");
@@ -163,8 +164,8 @@ public final class MusterClient implements AutoCloseable {
         }
 
         /**
-         * Sets how long the connection of a watch may be silent before it is replaced. It should be well above the interval
-         * of the server's keep-alive comments. The default is 45 seconds.
+         * Sets how long the connection of a watch may be silent before it is replaced. It should be well above the
+         * interval of the server's keep-alive comments. The default is 45 seconds.
          */
         public Builder watchIdleTimeout(Duration timeout) {
             this.watchIdleTimeout = ClientSettings.requireTimeout(timeout);
@@ -192,7 +193,8 @@ public final class MusterClient implements AutoCloseable {
         /**
          * Creates the client, which connects on first use.
          *
-         * @throws IllegalStateException if there is no URL, or {@link #httpClient} is combined with an option it replaces
+         * @throws IllegalStateException if there is no URL, or {@link #httpClient} is combined with an option it
+         *     replaces
          */
         public MusterClient build() {
             if (urls.isEmpty()) {

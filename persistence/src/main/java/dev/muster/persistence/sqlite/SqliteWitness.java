@@ -41,8 +41,8 @@ public final class SqliteWitness implements Witness, AutoCloseable {
     }
 
     /**
-     * Drops all cluster records if no process has the file open. In that case all recorded members with a store have stopped, and
-     * their successors may have different addresses.
+     * Drops all cluster records if no process has the file open. In that case all recorded members with a store have
+     * stopped, and their successors may have different addresses.
      */
     public static void dropClusterRecordsIfFileUnused(Path file) throws SQLException {
         SQLiteConfig exclusive = new SQLiteConfig();
@@ -67,7 +67,10 @@ public final class SqliteWitness implements Witness, AutoCloseable {
         return store.write(this::readRecord);
     }
 
-    /** Accepts any revision while there is no record. Members without a store can outlive the record, and their next write restores it. Of two such writes, only the first succeeds. */
+    /**
+     * Accepts any revision while there is no record. Members without a store can outlive the record, and their next
+     * write restores it. Of two such writes, only the first succeeds.
+     */
     @Override
     public CompletionStage<ClusterRecord> replace(ClusterRecord next) {
         return store.write(db -> {

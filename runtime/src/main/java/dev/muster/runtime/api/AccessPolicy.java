@@ -52,8 +52,8 @@ record AccessPolicy(
     }
 
     /**
-     * A reverse proxy on this machine also connects from a loopback address, and so does a browser that DNS rebinding has
-     * tricked. The former adds headers, and the latter sends a foreign name as the host.
+     * A reverse proxy on this machine also connects from a loopback address, and so does a browser that DNS rebinding
+     * has tricked. The former adds headers, and the latter sends a foreign name as the host.
      */
     private static boolean isLocal(Caller caller) {
         return caller.address().filter(InetAddress::isLoopbackAddress).isPresent()

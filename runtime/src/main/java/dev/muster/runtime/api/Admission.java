@@ -5,7 +5,10 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the requests in progress, and refuses new ones beyond the limits or while the node is not serving. Thread safe. */
+/**
+ * Counts the requests in progress, and refuses new ones beyond the limits or while the node is not serving. Thread
+ * safe.
+ */
 final class Admission {
     /** The bodies of all requests in progress may together be as large as this many bodies of the maximum size. */
     private static final int MAX_LARGE_BODIES = 32;

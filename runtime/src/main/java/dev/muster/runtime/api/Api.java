@@ -1,5 +1,6 @@
 package dev.muster.runtime.api;
 
+import dev.muster.runtime.web.HttpProblem;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
@@ -51,8 +52,8 @@ public final class Api {
     Api() {}
 
     /**
-     * Exposes requests at {@code POST /entities/TYPE/ID/REQUEST}. A legacy version that the entity upcasts to one of them
-     * is exposed too, so that callers of the previous release keep working.
+     * Exposes requests at {@code POST /entities/TYPE/ID/REQUEST}. A legacy version that the entity upcasts to one of
+     * them is exposed too, so that callers of the previous release keep working.
      *
      * @param type an entity type that is registered with the node
      * @param requests the request records; a sealed interface is refused, because it would also expose requests that
@@ -83,8 +84,8 @@ public final class Api {
     }
 
     /**
-     * Exposes a workflow's {@code Start}, whose body is the plan, its {@code GetStatus}, which can be watched, its {@code
-     * AwaitEnd}, and the listed signals. Repairs such as {@link Workflow#skip} cannot be exposed.
+     * Exposes a workflow's {@code Start}, whose body is the plan, its {@code GetStatus}, which can be watched, its
+     * {@code AwaitEnd}, and the listed signals. Repairs such as {@link Workflow#skip} cannot be exposed.
      *
      * <p>The caller sets every component of the plan. If some are working state, check them in {@link #authorize}.
      */
@@ -134,7 +135,9 @@ public final class Api {
         return this;
     }
 
-    /** Serves every caller that can connect, without a hook. Use it only if the network or a gateway restricts access. */
+    /**
+     * Serves every caller that can connect, without a hook. Use it only if the network or a gateway restricts access.
+     */
     public Api allowAnyCaller() {
         allowsAnyCaller = true;
         return this;
@@ -160,8 +163,8 @@ public final class Api {
     }
 
     /**
-     * Sets the title and the version that {@code /openapi.json} states, which generators copy into clients. The defaults
-     * are {@code Muster API} and {@code 1}.
+     * Sets the title and the version that {@code /openapi.json} states, which generators copy into clients. The
+     * defaults are {@code Muster API} and {@code 1}.
      */
     public Api describedAs(String title, String version) {
         info = new Info(Objects.requireNonNull(title, "title"), Objects.requireNonNull(version, "version"));

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Takes a request to the HTTP API from its arrival to its response. Thread safe.
  *
- * <p>A call has two phases. {@link #prepare} runs every check and sends nothing, so any failure in it is reported as not
- * applied, and a result that comes after its timeout can be dropped. It returns the action that sends the request, and
- * only the failures of that action can have an unknown outcome.
+ * <p>A call has two phases. {@link #prepare} runs every check and sends nothing, so any failure in it is reported as
+ * not applied, and a result that comes after its timeout can be dropped. It returns the action that sends the request,
+ * and only the failures of that action can have an unknown outcome.
  */
 public final class ApiDispatcher implements AutoCloseable {
     private static final Duration HOOK_TIMEOUT = Duration.ofSeconds(10);

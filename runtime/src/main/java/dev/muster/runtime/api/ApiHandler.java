@@ -24,8 +24,8 @@ public final class ApiHandler {
     }
 
     /**
-     * Returns the size limit of a body, {@code muster.api.max-body}. A server should stop reading one byte beyond it and
-     * pass on what it has, which is then refused.
+     * Returns the size limit of a body, {@code muster.api.max-body}. A server should stop reading one byte beyond it
+     * and pass on what it has, which is then refused.
      */
     public int maxBodyBytes() {
         return dispatcher.settings().maxBodyBytes();

@@ -69,12 +69,17 @@ public final class Caller {
         return headers.getOrDefault(name, List.of());
     }
 
-    /** Returns the verified chain of a TLS client certificate, starting with the caller's own; empty if there is none. */
+    /**
+     * Returns the verified chain of a TLS client certificate, starting with the caller's own; empty if there is none.
+     */
     public List<X509Certificate> certificates() {
         return certificates;
     }
 
-    /** Returns the name from {@link Api#authenticate}, or else the user that the application's own server has authenticated. */
+    /**
+     * Returns the name from {@link Api#authenticate}, or else the user that the application's own server has
+     * authenticated.
+     */
     public Optional<String> principal() {
         return Optional.ofNullable(principal);
     }

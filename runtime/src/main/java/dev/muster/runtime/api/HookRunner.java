@@ -34,7 +34,10 @@ final class HookRunner implements AutoCloseable {
         threads.allowCoreThreadTimeOut(true);
     }
 
-    /** Runs a task. If it times out, it is interrupted, its result is discarded, and the stage fails with {@link ApiProblem}. */
+    /**
+     * Runs a task. If it times out, it is interrupted, its result is discarded, and the stage fails with
+     * {@link ApiProblem}.
+     */
     <T> CompletableFuture<T> run(Supplier<T> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
         FutureTask<Boolean> running = new FutureTask<>(() -> {

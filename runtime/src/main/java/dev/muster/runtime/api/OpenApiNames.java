@@ -7,7 +7,8 @@ import java.util.Set;
 
 /**
  * Allocates the names of one namespace of an OpenAPI document. Client generators turn them into identifiers and file
- * names, dropping punctuation and changing case, so they consist of ASCII letters and digits and differ in more than case.
+ * names, dropping punctuation and changing case, so they consist of ASCII letters and digits and differ in more than
+ * case.
  */
 final class OpenApiNames {
     private final Set<String> taken = new HashSet<>();

@@ -188,8 +188,8 @@ final class OpenApiSchemas {
     }
 
     /**
-     * Adds the enclosing class and the type arguments to a wire name. Doing so even without a clash keeps the name stable
-     * when another entity type exposes its own {@code Get}.
+     * Adds the enclosing class and the type arguments to a wire name. Doing so even without a clash keeps the name
+     * stable when another entity type exposes its own {@code Get}.
      */
     private static String qualify(String wireName, String javaType) {
         String[] classAndArguments = javaType.split("<", 2);

@@ -36,7 +36,9 @@ final class RequestParser {
                 unescape(segments[2], "path"), unescape(segments[3], "path"), unescape(segments[4], "path"), isWatch);
     }
 
-    /** Returns the body after checking that it is declared as JSON. Browsers cannot send that to another site unasked. */
+    /**
+     * Returns the body after checking that it is declared as JSON. Browsers cannot send that to another site unasked.
+     */
     static byte[] readJsonBody(ApiRequest request) {
         Caller caller = request.caller();
         if (request.body().length == 0) {

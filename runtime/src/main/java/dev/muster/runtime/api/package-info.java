@@ -1,4 +1,7 @@
-/** The HTTP API through which callers outside the cluster send requests to entities. Start with {@link dev.muster.runtime.api.Api}. */
+/**
+ * The HTTP API through which callers outside the cluster send requests to entities. Start with
+ * {@link dev.muster.runtime.api.Api}.
+ */
 @NullMarked
 package dev.muster.runtime.api;
 

@@ -152,7 +152,10 @@ public final class NodeConfig {
         return config.withValue(ROLES, ConfigValueFactory.fromIterable(roles));
     }
 
-    /** Adds the journal's identity, which the join check compares so that only nodes with the same journal form a cluster, and the role that offers the cluster record to members without a store. */
+    /**
+     * Adds the journal's identity, which the join check compares so that only nodes with the same journal form a
+     * cluster, and the role that offers the cluster record to members without a store.
+     */
     public static Config withJournal(Config config, Hello.JournalIdentity journalIdentity) {
         return withRoles(config, List.of(RelayedWitness.ROLE))
                 .withValue(JoinCheck.JOURNAL_KEY, ConfigValueFactory.fromAnyRef(journalIdentity.id()));

@@ -42,7 +42,8 @@ public final class ClusterJoiner {
     /**
      * Creates the joiner. From now on, the node replies to handshake requests with {@code hello}.
      *
-     * @param onlyCalls whether the node calls entities and hosts none, so that other members may have a store although it has none
+     * @param onlyCalls whether the node calls entities and hosts none, so that other members may have a store although
+     *     it has none
      */
     public ClusterJoiner(
             ActorSystem<?> system,

@@ -34,7 +34,10 @@ import org.apache.pekko.pattern.Patterns;
 /**
  * Gives a member without a store access to the cluster record, through any member that has one. Thread safe.
  *
- * <p>Only a recorded voter may change the record, and a new member gets no lease until it is recorded. Without this relay, a cluster whose hosts had all gone would have only voters that cannot write, and could never admit a host again. The relay does not change the protocol: the store still performs each compare-and-set, and a lost request or reply is a store timeout like any other.
+ * <p>Only a recorded voter may change the record, and a new member gets no lease until it is recorded. Without this
+ * relay, a cluster whose hosts had all gone would have only voters that cannot write, and could never admit a host
+ * again. The relay does not change the protocol: the store still performs each compare-and-set, and a lost request or
+ * reply is a store timeout like any other.
  */
 public final class RelayedWitness implements Witness {
     /** The role of the members that relay requests to their store. */
@@ -62,7 +65,10 @@ public final class RelayedWitness implements Witness {
                 .systemActorOf(Props.create(RelayActor.class, () -> new RelayActor(store)), ACTOR_NAME);
     }
 
-    /** Cluster formation reads first, before this node can reach any store. It is told that no record is kept, and so proceeds without one and does not read again. Later reads fail while there is no relay, and are retried. */
+    /**
+     * Cluster formation reads first, before this node can reach any store. It is told that no record is kept, and so
+     * proceeds without one and does not read again. Later reads fail while there is no relay, and are retried.
+     */
     @Override
     public CompletionStage<ClusterRecord> read() {
         boolean isFormation = !hasBeenRead.getAndSet(true) && findRelays().isEmpty();

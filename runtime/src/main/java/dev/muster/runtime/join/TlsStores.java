@@ -152,8 +152,8 @@ public final class TlsStores {
     private record KeyEntry(String alias, X509Certificate certificate) {}
 
     /**
-     * Checks that two nodes with these files could connect to each other. Of an API server's certificate, it checks only
-     * the validity period, because the authorities that its clients trust are not known.
+     * Checks that two nodes with these files could connect to each other. Of an API server's certificate, it checks
+     * only the validity period, because the authorities that its clients trust are not known.
      *
      * @throws StartFailure if they could not
      */

@@ -8,7 +8,9 @@ import java.util.stream.Stream;
 /**
  * The entity types of a node, and the release that they define.
  *
- * <p>The release of a node that hosts anything consists of all its types, because its entities may store messages to the call-only ones. Nodes that divide the same types among themselves therefore run the same release. A node that only calls touches no stored data, so it belongs to no release and needs no store.
+ * <p>The release of a node that hosts anything consists of all its types, because its entities may store messages to
+ * the call-only ones. Nodes that divide the same types among themselves therefore run the same release. A node that
+ * only calls touches no stored data, so it belongs to no release and needs no store.
  *
  * @param hosted the types whose shards the node may own
  * @param callOnly the types to which it only sends requests
@@ -34,7 +36,8 @@ public record RegisteredTypes(List<EntityType<?>> hosted, List<EntityType<?>> ca
     }
 
     /**
-     * Returns the protocol hash to advertise. Members with equal hashes must share a store, so a node that only calls advertises one that no host has. Other members then compare its protocol line by line.
+     * Returns the protocol hash to advertise. Members with equal hashes must share a store, so a node that only calls
+     * advertises one that no host has. Other members then compare its protocol line by line.
      */
     String advertisedHash(ProtocolTable protocol) {
         return onlyCalls() ? "calls-" + protocol.hash() : protocol.hash();

@@ -42,8 +42,8 @@ public final class TicketShop {
     }
 
     /**
-     * Serves the shop until the process exits. The optional arguments are the port of the seat map, 8090 by default, and
-     * the port of the JSON API, a free one by default.
+     * Serves the shop until the process exits. The optional arguments are the port of the seat map, 8090 by default,
+     * and the port of the JSON API, a free one by default.
      */
     public static void main(String[] arguments) {
         int port = arguments.length == 0 ? 8090 : Integer.parseInt(arguments[0]);

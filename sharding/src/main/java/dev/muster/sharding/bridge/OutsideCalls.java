@@ -34,8 +34,8 @@ public final class OutsideCalls {
     public record Sent(String name, byte[] json) {}
 
     /**
-     * Returns the reference through which to send or watch the request in {@code json}. A legacy version is forwarded as
-     * it came, and upcast by the entity's owner. During a rollout, the owner may support only that version.
+     * Returns the reference through which to send or watch the request in {@code json}. A legacy version is forwarded
+     * as it came, and upcast by the entity's owner. During a rollout, the owner may support only that version.
      */
     public static <E extends Entity<E>> EntityRef<E> keepingVersion(
             EntityRef<E> entity, RequestJson version, byte[] json) {
@@ -49,8 +49,8 @@ public final class OutsideCalls {
     }
 
     /**
-     * Like {@link EntityRef#once(String, Instant)}, and shares its keys. If the key was used here for other content, the
-     * stage fails with an exception for which {@link #isKeyReused} is true.
+     * Like {@link EntityRef#once(String, Instant)}, and shares its keys. If the key was used here for other content,
+     * the stage fails with an exception for which {@link #isKeyReused} is true.
      *
      * @param request the request that {@code sent} was decoded and upcast to
      */

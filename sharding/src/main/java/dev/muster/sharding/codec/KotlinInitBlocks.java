@@ -14,8 +14,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@code init} blocks of the Kotlin value classes in a decoded value. Decoding skips them, because a value from
- * another node or the store has passed them before. A value from outside the cluster has not. Thread safe.
+ * Runs the {@code init} blocks of the Kotlin value classes in a decoded value. Decoding skips them, because a value
+ * from another node or the store has passed them before. A value from outside the cluster has not. Thread safe.
  */
 public final class KotlinInitBlocks {
     /** The compiler moves the {@code init} block into a static method with this name. */
@@ -124,7 +124,9 @@ public final class KotlinInitBlocks {
                         : key);
     }
 
-    /** The compiler usually stores only the content of a value class in a field, so the class comes from the metadata. */
+    /**
+     * The compiler usually stores only the content of a value class in a field, so the class comes from the metadata.
+     */
     private static void visitParameter(Class<?> owner, int index, @Nullable Object value) throws JsonMappingException {
         List<Optional<Class<?>>> parameters = VALUE_CLASS_PARAMETERS.get(owner);
         Class<?> valueClass = index < parameters.size() ? parameters.get(index).orElse(null) : null;

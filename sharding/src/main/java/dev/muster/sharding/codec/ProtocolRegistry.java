@@ -41,7 +41,10 @@ public final class ProtocolRegistry implements Extension {
         releaseTypes.put(protocol.name(), protocol);
     }
 
-    /** Registers a type of a node that hosts nothing. Such a node neither reads nor writes stored entities, so its types stay out of the release contract. */
+    /**
+     * Registers a type of a node that hosts nothing. Such a node neither reads nor writes stored entities, so its types
+     * stay out of the release contract.
+     */
     public void registerOutsideRelease(TypeProtocol protocol) {
         byName.put(protocol.name(), protocol);
     }

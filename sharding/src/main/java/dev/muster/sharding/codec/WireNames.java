@@ -87,7 +87,10 @@ public final class WireNames {
         return version;
     }
 
-    /** Returns the name under which a request is sent and stored, such as {@code Add}, or {@code Add@2} from version 2 on. */
+    /**
+     * Returns the name under which a request is sent and stored, such as {@code Add}, or {@code Add@2} from version 2
+     * on.
+     */
     public static String versionedNameOf(Class<?> request) {
         return VersionedCodec.versionedName(nameOf(request), versionOf(request));
     }

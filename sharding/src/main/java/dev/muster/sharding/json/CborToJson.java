@@ -17,7 +17,9 @@ import java.time.format.DateTimeFormatter;
 import java.util.Map;
 import java.util.UUID;
 
-/** Writes an encoded value as JSON. The shape supplies what the encoding does not show, such as which bytes are a UUID. */
+/**
+ * Writes an encoded value as JSON. The shape supplies what the encoding does not show, such as which bytes are a UUID.
+ */
 final class CborToJson {
     private static final JsonFactory FACTORY = new JsonFactory();
 

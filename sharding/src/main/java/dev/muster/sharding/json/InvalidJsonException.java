@@ -2,7 +2,10 @@ package dev.muster.sharding.json;
 
 import org.jspecify.annotations.Nullable;
 
-/** Indicates that a JSON document is malformed or is not a value of the expected type. The message is safe to return to its sender. */
+/**
+ * Indicates that a JSON document is malformed or is not a value of the expected type. The message is safe to return to
+ * its sender.
+ */
 public final class InvalidJsonException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -22,7 +22,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Validates a {@link JsonTree} against a shape, and writes it in the encoding that nodes exchange. It runs no user code. */
+/**
+ * Validates a {@link JsonTree} against a shape, and writes it in the encoding that nodes exchange. It runs no user
+ * code.
+ */
 final class JsonToCbor {
     /**
      * The sender controls the collisions in a hash table, and Java's tables defend against them only for keys such as

@@ -123,7 +123,9 @@ public final class RequestJson {
         return body.write(bodyOf(request), true);
     }
 
-    /** Returns whether a request that {@link #readRequest} has returned can be sent between nodes in this many bytes. */
+    /**
+     * Returns whether a request that {@link #readRequest} has returned can be sent between nodes in this many bytes.
+     */
     public boolean fitsIn(Request<?, ?> request, int maxBytes) {
         try {
             return handledCodec.encode(request).size() <= maxBytes;

@@ -9,7 +9,8 @@ import org.apache.pekko.cluster.sharding.internal.RememberEntitiesCoordinatorSto
 import org.apache.pekko.cluster.sharding.internal.RememberEntitiesProvider;
 
 /**
- * Replaces the stored list of shards with remembered entities for a coordinator on a node that has no store. It lists every shard, so the coordinator starts them all, and the hosts find the entities of each in their own store.
+ * Replaces the stored list of shards with remembered entities for a coordinator on a node that has no store. It lists
+ * every shard, so the coordinator starts them all, and the hosts find the entities of each in their own store.
  */
 record AllShardsRemembered(List<String> shards) implements RememberEntitiesProvider {
 

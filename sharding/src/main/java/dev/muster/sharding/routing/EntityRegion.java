@@ -309,7 +309,7 @@ public final class EntityRegion implements EntityGateway {
         if (present != null) {
             return present.copy();
         }
-        pekkoRegion
+        CompletionStage<?> unused = pekkoRegion
                 .thenCompose(actor -> Patterns.ask(
                         actor, new ShardRegion.GetClusterShardingStats(REGION_STATS_TIMEOUT), STATS_QUERY_TIMEOUT))
                 .orTimeout(STATS_QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)

@@ -121,7 +121,8 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     }
 
     /**
-     * Starts routing to an entity type that this node never hosts. Its Pekko region starts only when a host appears, because the coordinator needs the hosts' settings; see {@link UnhostedTypesActor}.
+     * Starts routing to an entity type that this node never hosts. Its Pekko region starts only when a host appears,
+     * because the coordinator needs the hosts' settings; see {@link UnhostedTypesActor}.
      */
     public EntityRegion startCalling(EntityTypeContext typeContext, ShardingSettings settings) {
         if (TypeRoles.hostsType(cluster.getSelfRoles(), typeContext.typeName())) {
@@ -200,7 +201,9 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     }
 
     /**
-     * Returns the actor that routes locate requests to the shard owners, normally Pekko's local region. That region stops before the node does, so a leaving node uses a random other member that hosts the type. A call-only node always does, because its own region would buffer the requests while there is no host, and delay the shutdown.
+     * Returns the actor that routes locate requests to the shard owners, normally Pekko's local region. That region
+     * stops before the node does, so a leaving node uses a random other member that hosts the type. A call-only node
+     * always does, because its own region would buffer the requests while there is no host, and delay the shutdown.
      */
     ActorRef locatorFor(EntityRegion region) {
         if (region.isHosting() && !gracefulLeave.isHandingOff()) {
@@ -254,7 +257,10 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
         }
     }
 
-    /** Passes a locate request from a leaving or call-only member to Pekko's local region. The last host drops it while it leaves, because its region would delay the shutdown until the shard had a new home. */
+    /**
+     * Passes a locate request from a leaving or call-only member to Pekko's local region. The last host drops it while
+     * it leaves, because its region would delay the shutdown until the shard had a new home.
+     */
     void forwardLocateRequest(LocateShard request) {
         EntityRegion region = regions.get(request.type());
         boolean isLastHostLeaving = gracefulLeave.isHandingOff()

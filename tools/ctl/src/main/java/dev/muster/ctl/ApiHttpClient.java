@@ -28,8 +28,9 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client for the entities' HTTP API of one node. It connects before it sends anything, so that it can tell a request
- * that was never sent from one whose outcome is unknown. Only a request with an idempotency key is sent more than once.
+ * The client for the entities' HTTP API of one node. It connects before it sends anything, so that it can tell a
+ * request that was never sent from one whose outcome is unknown. Only a request with an idempotency key is sent more
+ * than once.
  */
 final class ApiHttpClient {
     private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
@@ -55,7 +56,9 @@ final class ApiHttpClient {
             byte[] body,
             @Nullable String key,
             @Nullable Instant firstTried) {
-        /** Returns the call for a retry. A version 7 UUID contains its own time, which may be that of an earlier run. */
+        /**
+         * Returns the call for a retry. A version 7 UUID contains its own time, which may be that of an earlier run.
+         */
         Call asRetryOf(Instant start) {
             return key == null || firstTried != null || UUID_V7.matcher(key).matches()
                     ? this
@@ -77,7 +80,8 @@ final class ApiHttpClient {
      * Returns the reply, which is empty if the request has none.
      *
      * @param timeout the time for all attempts
-     * @throws CtlException with {@code OUTCOME_UNKNOWN} if an attempt may have taken effect, even if a later one did not
+     * @throws CtlException with {@code OUTCOME_UNKNOWN} if an attempt may have taken effect, even if a later one did
+     *     not
      */
     String ask(Call call, Duration timeout) {
         Call retry = call.asRetryOf(Instant.now().truncatedTo(ChronoUnit.MILLIS));

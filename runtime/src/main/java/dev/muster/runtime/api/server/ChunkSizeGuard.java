@@ -5,8 +5,8 @@ import java.util.HexFormat;
 
 /**
  * Follows a chunked body alongside Netty's decoder, and stops at a size line that a proxy could read differently. Netty
- * 4.1.130 takes a size modulo 2^32, and ends an extension at a line break even inside quotes. Either would make it see a
- * new request where the proxy sees the rest of the body.
+ * 4.1.130 takes a size modulo 2^32, and ends an extension at a line break even inside quotes. Either would make it see
+ * a new request where the proxy sees the rest of the body.
  */
 final class ChunkSizeGuard implements ByteProcessor {
     private static final int CRLF_BYTES = 2;

@@ -51,14 +51,14 @@ import org.slf4j.Logger;
 /**
  * Serves the requests of one connection, one after the other. All methods but {@link #execute} run on its event loop.
  *
- * <pre>
+ * <pre>{@code
  * IDLE -> READING -> HANDLING -> WRITING -> IDLE
  *            |          |           |
  *            |          v           |
  *            |       WATCHING       |
  *            |          v           |
  *            +-----> CLOSING <------+
- * </pre>
+ * }</pre>
  *
  * <p>A request that is refused while it is being read ends the connection, because it is not certain where the next one
  * begins. Closing a socket with unread input resets it, which can destroy the refusal before the client has read it. So

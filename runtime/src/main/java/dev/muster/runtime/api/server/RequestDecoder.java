@@ -15,8 +15,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes one request at a time. While its connection is busy, it leaves pipelined requests undecoded and stops reading,
- * so they wait in the socket's buffer. It keeps reading until such bytes arrive, in order to notice a disconnect.
+ * Decodes one request at a time. While its connection is busy, it leaves pipelined requests undecoded and stops
+ * reading, so they wait in the socket's buffer. It keeps reading until such bytes arrive, in order to notice a
+ * disconnect.
  */
 final class RequestDecoder extends HttpRequestDecoder {
     /** Fits an id of 1 KiB in percent escapes, and a watched query of more than 4 KiB. */

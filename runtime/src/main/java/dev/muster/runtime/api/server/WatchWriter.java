@@ -5,8 +5,8 @@ import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the events of a watch to its connection. It requests the next event only when the socket has taken the previous
- * one, so a slow client gets the newest reply instead of a backlog.
+ * Passes the events of a watch to its connection. It requests the next event only when the socket has taken the
+ * previous one, so a slow client gets the newest reply instead of a backlog.
  */
 final class WatchWriter implements Flow.Subscriber<ServerSentEvent> {
     private final Connection connection;
