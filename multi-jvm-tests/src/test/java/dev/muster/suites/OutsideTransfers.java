@@ -14,8 +14,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Makes transfers between {@link Wallet}s through the Java client, in the test's JVM. It asks once for each transfer, so
- * all retries are the client's.
+ * Makes transfers between {@link Wallet}s through the Java client, in the test's JVM. It asks once for each transfer,
+ * so all retries are the client's.
  */
 final class OutsideTransfers implements AutoCloseable {
     static final int TOTAL = 10_000;

@@ -37,8 +37,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that a JVM outside the cluster moves money exactly once through the Java client, while nodes are killed and a
- * release with a new version of the request rolls out. Every kill hits a transfer that is committed but not answered; see
- * {@link ReplyTrap}.
+ * release with a new version of the request rolls out. Every kill hits a transfer that is committed but not answered;
+ * see {@link ReplyTrap}.
  */
 @Tag("slow")
 @ClusterTest(

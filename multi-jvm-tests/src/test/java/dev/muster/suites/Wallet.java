@@ -5,8 +5,9 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 
 /**
- * A wallet whose events each name their transfer. It does not detect duplicates itself, and it may be overdrawn. Compared
- * with the first release, {@code src/test/releases/wallet-1}, {@link Send} has a new version with another unit.
+ * A wallet whose events each name their transfer. It does not detect duplicates itself, and it may be overdrawn.
+ * Compared with the first release, {@code src/test/releases/wallet-1}, {@link Send} has a new version with another
+ * unit.
  */
 final class Wallet extends EventSourcedEntity<Wallet, Wallet.Balance, Wallet.Leg> {
     /** Debits this wallet and sends the credit through the outbox. Replies with the number of legs so far. */

@@ -73,7 +73,7 @@ class CallOnlyClusterTest {
             on(
                     Next.class,
                     next -> next.number() == state() + 1 ? save(next.number()).thenDone() : reject("out of order"));
-            on(Get.class, get -> reply(state()));
+            on(Sequence.Get.class, get -> reply(state()));
         }
     }
 
@@ -137,7 +137,7 @@ class CallOnlyClusterTest {
         NextTally() {
             super(0L);
             on(Add.class, add -> persist(new Added(add.by())).thenReply(total -> total));
-            on(Get.class, get -> reply(state()));
+            on(NextTally.Get.class, get -> reply(state()));
             on(Reset.class, reset -> persist(new Added(-state())).thenReply(total -> total));
         }
 

@@ -42,8 +42,8 @@ class KeyRetentionTest {
 
         Journal() {
             super(0L);
-            on(Add.class, add -> persist(new Added()).thenReply(count -> count));
-            on(Erase.class, erase -> forget().thenDone());
+            on(Journal.Add.class, add -> persist(new Added()).thenReply(count -> count));
+            on(Journal.Erase.class, erase -> forget().thenDone());
         }
 
         @Override
@@ -59,8 +59,8 @@ class KeyRetentionTest {
 
         Register() {
             super(0L);
-            on(Add.class, add -> save(state() + 1).thenReply(count -> count));
-            on(Erase.class, erase -> forget().thenDone());
+            on(Register.Add.class, add -> save(state() + 1).thenReply(count -> count));
+            on(Register.Erase.class, erase -> forget().thenDone());
         }
     }
 
