@@ -15,6 +15,13 @@ record ApiAttempt(CtlExitCode exitCode, String text, boolean isTransient) {
     private static final Set<String> TRANSIENT_PROBLEMS =
             Set.of("overloaded", "request-timeout", "timeout", "unavailable", "write-failed");
 
+    /**
+     * The statuses with which a gateway refuses a request instead of forwarding it. Others can follow a request that
+     * has run: 303 points to its result, and a gateway may send 408 when it stops waiting for the node.
+     */
+    private static final Set<Integer> GATEWAY_REFUSALS =
+            Set.of(301, 302, 307, 308, 400, 404, 405, 407, 413, 414, 415, 429, 431);
+
     /** The status with which nginx reports a request that it abandoned after forwarding it. */
     private static final int CLIENT_CLOSED_REQUEST = 499;
 
@@ -49,7 +56,7 @@ record ApiAttempt(CtlExitCode exitCode, String text, boolean isTransient) {
         if (status == 401 || status == 403) {
             return new ApiAttempt(
                     CtlExitCode.ACCESS_DENIED, summary + "pass credentials with --api-token-file or --header", false);
-        } else if (status >= 300 && status < CLIENT_CLOSED_REQUEST) {
+        } else if (GATEWAY_REFUSALS.contains(status)) {
             return new ApiAttempt(
                     CtlExitCode.UNAVAILABLE,
                     summary + "check that --api-url names the API, and not the operator's port or a redirect",
@@ -58,7 +65,7 @@ record ApiAttempt(CtlExitCode exitCode, String text, boolean isTransient) {
         return new ApiAttempt(
                 CtlExitCode.OUTCOME_UNKNOWN,
                 summary + "check --api-url and any proxy",
-                status >= CLIENT_CLOSED_REQUEST);
+                status == 408 || status >= CLIENT_CLOSED_REQUEST);
     }
 
     /** Returns whether the entity itself answered, which also settles the outcome of earlier attempts with the key. */

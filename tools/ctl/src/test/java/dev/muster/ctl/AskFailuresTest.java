@@ -113,6 +113,23 @@ class AskFailuresTest {
     }
 
     @Test
+    void a_proxy_status_that_can_follow_a_forwarded_request_leaves_the_outcome_unknown() throws IOException {
+        String url = serve(
+                respond(303, "text/html", "<p>See other"),
+                respond(408, "text/plain", "stream timeout"),
+                respond(410, "text/html", "<p>Gone"));
+
+        assertFails(ask(url), 6, "HTTP 303");
+        assertFails(ask(url), 6, "HTTP 408");
+        assertFails(ask(url), 6, "HTTP 410");
+    }
+
+    @Test
+    void a_refusal_by_a_proxy_means_that_nothing_happened() throws IOException {
+        assertFails(ask(serve(respond(404, "text/html", "<p>Not found"))), 3, "HTTP 404");
+    }
+
+    @Test
     void a_truncated_reply_is_not_printed() throws IOException {
         String url = serve(exchange -> {
             exchange.getResponseHeaders().set("Content-Type", "application/json");
