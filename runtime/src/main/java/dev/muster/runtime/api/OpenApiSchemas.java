@@ -3,6 +3,7 @@ package dev.muster.runtime.api;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.muster.sharding.json.JsonCodec;
 import dev.muster.sharding.schema.ValueShape;
 import dev.muster.sharding.schema.ValueShape.Property;
 import dev.muster.sharding.schema.ValueShape.Scalar;
@@ -25,10 +26,6 @@ import java.util.function.Supplier;
  */
 final class OpenApiSchemas {
     private static final String REFERENCE_PREFIX = "#/components/schemas/";
-
-    // The limits that JsonCodec applies to requests. OpenApiToolsTest fails if they differ.
-    private static final int MAX_HASHED_ENTRIES = 10_000;
-    private static final int MAX_KEY_CHARS = 1000;
 
     private final OpenApiNames names = new OpenApiNames();
     private final Map<Key, String> namesByKey = new HashMap<>();
@@ -100,7 +97,7 @@ final class OpenApiSchemas {
         ObjectNode schema = OpenApiScalars.ofType("array");
         schema.set("items", convert(sequence.element(), isInput));
         if (isInput && sequence.isSet() && hasEntryLimit(sequence.element())) {
-            schema.put("maxItems", MAX_HASHED_ENTRIES);
+            schema.put("maxItems", JsonCodec.MAX_HASHED_ENTRIES);
         }
         return schema;
     }
@@ -115,10 +112,10 @@ final class OpenApiSchemas {
         } else if (key != Scalar.STRING) {
             schema.set("propertyNames", convert(key, isInput));
         } else if (isInput) {
-            schema.set("propertyNames", OpenApiScalars.ofType("string").put("maxLength", MAX_KEY_CHARS));
+            schema.set("propertyNames", OpenApiScalars.ofType("string").put("maxLength", JsonCodec.MAX_KEY_CHARS));
         }
         if (isInput && hasEntryLimit(key)) {
-            schema.put("maxProperties", MAX_HASHED_ENTRIES);
+            schema.put("maxProperties", JsonCodec.MAX_HASHED_ENTRIES);
         }
         schema.set("additionalProperties", convert(dictionary.value(), isInput));
         return schema;

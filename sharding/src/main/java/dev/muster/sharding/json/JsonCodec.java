@@ -31,6 +31,15 @@ public final class JsonCodec {
     /** How deeply the objects and arrays of a request may be nested. */
     public static final int MAX_REQUEST_DEPTH = 64;
 
+    /**
+     * The sender controls the collisions in a hash table, and Java's tables defend against them only for keys such as
+     * strings and numbers. Building another kind can take quadratic time, so the large ones share this limit.
+     */
+    public static final int MAX_HASHED_ENTRIES = 10_000;
+
+    /** Jackson keeps thousands of the map keys that it has decoded in a symbol table that outlives the request. */
+    public static final int MAX_KEY_CHARS = 1000;
+
     private static final int MAX_REPLY_DEPTH = 100;
     private static final int MAX_REASON_CHARS = 500;
 

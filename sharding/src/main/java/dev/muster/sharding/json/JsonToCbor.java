@@ -27,16 +27,7 @@ import org.jspecify.annotations.Nullable;
  * code.
  */
 final class JsonToCbor {
-    /**
-     * The sender controls the collisions in a hash table, and Java's tables defend against them only for keys such as
-     * strings and numbers. Building another kind can take quadratic time, so the large ones share this limit.
-     */
-    private static final int MAX_HASHED_ENTRIES = 10_000;
-
     private static final int MAX_SMALL_TABLE_ENTRIES = 100;
-
-    /** Jackson keeps thousands of the map keys that it has decoded in a symbol table that outlives the request. */
-    private static final int MAX_KEY_CHARS = 1000;
 
     /** The JDK caches locales, and parses them in more than linear time. Only a URI needs more characters. */
     private static final int MAX_TEXT_CHARS = 200;
@@ -158,10 +149,11 @@ final class JsonToCbor {
                 && !(key instanceof Scalar)
                 && !(key instanceof ValueShape.Enumeration)) {
             hashedEntries += count;
-            if (hashedEntries > MAX_HASHED_ENTRIES) {
+            if (hashedEntries > JsonCodec.MAX_HASHED_ENTRIES) {
                 throw new InvalidJsonException(
                         path,
-                        "has too many entries; the large sets and maps of a request may have " + MAX_HASHED_ENTRIES
+                        "has too many entries; the large sets and maps of a request may have "
+                                + JsonCodec.MAX_HASHED_ENTRIES
                                 + " in total, unless their keys are strings, numbers, UUIDs or enums");
             }
         }
@@ -199,8 +191,9 @@ final class JsonToCbor {
 
     /** Validates a map key, and returns an object that is equal for all spellings of it. */
     private Object parseKey(ValueShape shape, String key, JsonPath path) {
-        if (isStrict && key.length() > MAX_KEY_CHARS) {
-            throw new InvalidJsonException(path, "must have a key of at most " + MAX_KEY_CHARS + " characters");
+        if (isStrict && key.length() > JsonCodec.MAX_KEY_CHARS) {
+            throw new InvalidJsonException(
+                    path, "must have a key of at most " + JsonCodec.MAX_KEY_CHARS + " characters");
         } else if (shape == Scalar.INT || shape == Scalar.LONG) {
             return requireIntegerKey(shape == Scalar.INT ? Integer.SIZE : Long.SIZE, key, path);
         }
