@@ -71,9 +71,17 @@ public final class ApiDispatcher implements AutoCloseable {
     }
 
     /** Counts a problem, and returns its response. */
-    ApiResponse refuse(ApiProblem problem) {
+    public ApiResponse refuse(ApiProblem problem) {
         counters.countProblem(problem.type());
         return problem.toResponse();
+    }
+
+    /** Counts a response if it opens a watch, and returns it. */
+    public ApiResponse countIfWatch(ApiResponse response) {
+        if (response.events() != null) {
+            counters.countSuccess();
+        }
+        return response;
     }
 
     public void open() {
@@ -90,9 +98,14 @@ public final class ApiDispatcher implements AutoCloseable {
         hooks.close();
     }
 
-    CompletionStage<ApiResponse> dispatch(ApiRequest request) {
+    /**
+     * Like {@link ApiHandler#handle}, but does not count a watch, because the server may still {@linkplain #refuse
+     * refuse} it.
+     */
+    public CompletionStage<ApiResponse> dispatch(ApiRequest request) {
         Caller caller = request.caller();
         int bodyBytes = request.body().length;
+        Tracer.Parent parent;
         try {
             access.requireAdmitted(caller);
             if (request.method().equals("OPTIONS") && caller.header("Origin").isPresent()) {
@@ -103,11 +116,11 @@ public final class ApiDispatcher implements AutoCloseable {
                         ProblemType.BODY_TOO_LARGE,
                         "A body may have at most " + settings().maxBodyBytes() + " bytes.");
             }
+            parent = CallerTrace.capture(node, caller);
             admission.acquire(bodyBytes);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) { // The tracer is the application's code.
             return CompletableFuture.completedFuture(access.addCorsHeaders(refuse(ApiProblem.ofUnsent(e)), caller));
         }
-        Tracer.Parent parent = CallerTrace.capture(node, caller);
         CompletableFuture<PreparedCall> prepared = access.hasHooks()
                 ? hooks.run(() -> prepare(request))
                 : CompletableFuture.supplyAsync(() -> prepare(request), Runnable::run);
@@ -115,7 +128,7 @@ public final class ApiDispatcher implements AutoCloseable {
                 .thenCompose(call -> call.send(parent))
                 .handle((response, failure) -> {
                     admission.release(bodyBytes);
-                    if (failure == null && response.status() < 400) {
+                    if (failure == null && response.status() < 400 && response.events() == null) {
                         counters.countSuccess();
                     }
                     return access.addCorsHeaders(

@@ -48,7 +48,7 @@ public final class NodeApi {
         ApiCertificates tls = ApiCertificates.start(node.system().classicSystem());
         ApiServer server;
         try {
-            server = resources.add(new ApiServer(settings, started.handler(), tls == null ? null : tls::createEngine));
+            server = resources.add(new ApiServer(settings, started, tls == null ? null : tls::createEngine));
         } catch (IOException e) {
             throw new StartFailure(
                     "the HTTP API cannot listen on port " + settings.port() + " on " + settings.host() + " ("

@@ -14,6 +14,9 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.runtime.api.ShopApi.Till;
 import dev.muster.runtime.web.ServerSentEvent;
 import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.observation.EntityStep;
+import dev.muster.sharding.observation.Observers;
+import dev.muster.sharding.observation.Tracer;
 import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -262,6 +265,45 @@ class ApiCallsTest {
         post(api, "Till/a/Get", " ".repeat(api.maxBodyBytes() + 1));
 
         assertThat(callCounts()).isEqualTo(expected);
+    }
+
+    @Test
+    void a_tracer_that_throws_an_error_leaves_no_request_in_progress() {
+        ApiHandler fresh = shop.create("", PATIENCE, rules -> {}).handler();
+        fresh.dispatcher().open();
+        Observers observers = Observers.of(shop.node.system());
+        Tracer tracer = new UnlinkedTracer();
+
+        observers.addTracer(tracer);
+        try {
+            assertProblem(post(fresh, "Till/a/Get", ""), ProblemType.INTERNAL_ERROR);
+        } finally {
+            observers.removeTracer(tracer);
+        }
+
+        assertThat(ApiMetrics.of(fresh).requestsInProgress()).isZero();
+    }
+
+    private static final class UnlinkedTracer implements Tracer {
+        @Override
+        public Parent captureParent(String callerContext) {
+            throw new NoClassDefFoundError("io/example/Propagator");
+        }
+
+        @Override
+        public boolean isInTrace() {
+            return false;
+        }
+
+        @Override
+        public Span startSpan(EntityStep step) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Span startSpanFromContext(EntityStep step, String traceContext) {
+            throw new UnsupportedOperationException();
+        }
     }
 
     private static Map<String, Double> callCounts() {

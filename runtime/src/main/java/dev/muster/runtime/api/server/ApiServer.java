@@ -1,6 +1,6 @@
 package dev.muster.runtime.api.server;
 
-import dev.muster.runtime.api.ApiHandler;
+import dev.muster.runtime.api.ApiDispatcher;
 import dev.muster.runtime.api.ApiSettings;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -25,8 +25,8 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP/1.1 server for an {@link ApiHandler}. A few event loops serve all connections, so neither a slow client nor a
- * slow entity holds a thread. Thread safe.
+ * An HTTP/1.1 server for an {@link ApiDispatcher}. A few event loops serve all connections, so neither a slow client
+ * nor a slow entity holds a thread. Thread safe.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty's methods return futures for chaining.
 public final class ApiServer implements AutoCloseable {
@@ -34,7 +34,7 @@ public final class ApiServer implements AutoCloseable {
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(2);
 
     private final ApiSettings settings;
-    private final ApiHandler handler;
+    private final ApiDispatcher dispatcher;
     private final @Nullable Supplier<SSLEngine> tls;
     private final Quotas quotas;
     private final Map<Channel, Connection> connections = new ConcurrentHashMap<>();
@@ -50,10 +50,11 @@ public final class ApiServer implements AutoCloseable {
      * @param tls creates the engine for each connection; null for plain HTTP
      * @throws IOException if the address cannot be bound
      */
-    public ApiServer(ApiSettings settings, ApiHandler handler, @Nullable Supplier<SSLEngine> tls) throws IOException {
+    public ApiServer(ApiSettings settings, ApiDispatcher dispatcher, @Nullable Supplier<SSLEngine> tls)
+            throws IOException {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getByName(settings.host()), settings.port());
         this.settings = settings;
-        this.handler = handler;
+        this.dispatcher = dispatcher;
         this.tls = tls;
         this.quotas = Quotas.of(settings);
         // Netty 4.2 deprecates this class, but its replacement does not exist in 4.1.
@@ -98,7 +99,7 @@ public final class ApiServer implements AutoCloseable {
             quota.release(1);
         });
         Connection connection = new Connection(
-                channel, handler, settings.server(), quotas, isOverLimit, tls == null ? null : tls.get());
+                channel, dispatcher, settings.server(), quotas, isOverLimit, tls == null ? null : tls.get());
         connections.put(channel, connection);
         connection.start();
         if (isDraining) {

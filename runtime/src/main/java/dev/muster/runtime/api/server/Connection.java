@@ -1,7 +1,7 @@
 package dev.muster.runtime.api.server;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.runtime.api.ApiHandler;
+import dev.muster.runtime.api.ApiDispatcher;
 import dev.muster.runtime.api.ApiProblem;
 import dev.muster.runtime.api.ApiRequest;
 import dev.muster.runtime.api.ApiResponse;
@@ -82,7 +82,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private final SocketChannel channel;
-    private final ApiHandler handler;
+    private final ApiDispatcher dispatcher;
     private final ApiSettings.Server settings;
     private final Quotas quotas;
     private final boolean isOverLimit;
@@ -105,13 +105,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
     /** Takes over a new channel. If {@code isOverLimit} is set, its first request is refused. */
     Connection(
             SocketChannel channel,
-            ApiHandler handler,
+            ApiDispatcher dispatcher,
             ApiSettings.Server settings,
             Quotas quotas,
             boolean isOverLimit,
             @Nullable SSLEngine engine) {
         this.channel = channel;
-        this.handler = handler;
+        this.dispatcher = dispatcher;
         this.settings = settings;
         this.quotas = quotas;
         this.isOverLimit = isOverLimit;
@@ -192,7 +192,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         if (isOverLimit) {
             throw new ApiProblem(ProblemType.OVERLOADED, "This node has reached its limit of connections.");
         }
-        incoming = new IncomingRequest(head, handler.maxBodyBytes(), quotas.partialBodyBytes());
+        incoming = new IncomingRequest(head, dispatcher.settings().maxBodyBytes(), quotas.partialBodyBytes());
         supportsChunks = head.protocolVersion().equals(HttpVersion.HTTP_1_1);
         isLastRequest |= !supportsChunks || !HttpUtil.isKeepAlive(head);
         if (HttpUtil.is100ContinueExpected(head)) {
@@ -216,7 +216,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void handle(ApiRequest request) {
         releaseIncoming();
         enter(State.HANDLING);
-        handler.handle(request).thenAccept(response -> execute(() -> onResponse(response)));
+        dispatcher.dispatch(request).thenAccept(response -> execute(() -> onResponse(response)));
     }
 
     private void onResponse(ApiResponse response) {
@@ -225,12 +225,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
         ServerSentEvents events = response.events();
         if (events == null || isHead) {
-            respond(response);
+            respond(dispatcher.countIfWatch(response));
         } else if (quotas.watches().tryAcquire(1)) {
-            startWatch(response, events);
+            startWatch(dispatcher.countIfWatch(response), events);
         } else {
-            respond(new ApiProblem(ProblemType.OVERLOADED, "This node has reached its limit of open watches.")
-                    .toResponse());
+            respond(dispatcher.refuse(
+                    new ApiProblem(ProblemType.OVERLOADED, "This node has reached its limit of open watches.")));
         }
     }
 
@@ -238,7 +238,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         LOG.debug("Refused a request from [{}]: {}", channel.remoteAddress(), problem.getMessage());
         releaseIncoming();
         isLastRequest = true;
-        respond(problem.toResponse());
+        respond(dispatcher.refuse(problem));
     }
 
     private void respond(ApiResponse response) {
@@ -338,7 +338,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                     "A request must arrive within " + timeLimit().toMillis() + " ms of its first byte."));
         } else if (state == State.WATCHING) {
             writeEvent(KEEP_ALIVE_COMMENT, () -> {});
-        } else if (state != State.HANDLING) { // The handler has timeouts of its own.
+        } else if (state != State.HANDLING) { // The dispatcher has timeouts of its own.
             channel.close();
         }
     }

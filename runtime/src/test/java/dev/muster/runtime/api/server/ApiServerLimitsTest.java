@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.api.ApiMetrics;
 import dev.muster.runtime.api.server.ApiServerTest.Counter;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
@@ -122,6 +123,18 @@ class ApiServerLimitsTest {
         first.close();
 
         awaitStatus(WATCH, 200);
+    }
+
+    @Test
+    void refusals_by_the_server_are_counted_once() throws IOException {
+        node = builder().settings(Map.of("muster.api.max-watches", 1)).start();
+        connect().send(WATCH).readUntil("data: ");
+
+        assertThat(statusOf(WATCH)).isEqualTo(429);
+        assertThat(statusOf("GET /openapi.json HTTP/1.1\r\n\r\n")).isEqualTo(400);
+
+        assertThat(ApiMetrics.of(node.apiHandler().orElseThrow()).callsByResult())
+                .containsAllEntriesOf(Map.of("ok", 1L, "overloaded", 1L, "invalid_request", 1L));
     }
 
     @Test
