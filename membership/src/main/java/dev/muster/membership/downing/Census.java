@@ -80,9 +80,17 @@ public record Census(List<Voter> voters) {
 
     /** Returns the entry for {@code node}, or an empty result if it is not a member. */
     public Optional<Voter> find(NodeId node) {
-        for (Voter voter : voters) {
-            if (voter.node().equals(node)) {
-                return Optional.of(voter);
+        int low = 0;
+        int high = voters.size() - 1;
+        while (low <= high) {
+            int middle = (low + high) >>> 1;
+            int order = voters.get(middle).node().compareTo(node);
+            if (order == 0) {
+                return Optional.of(voters.get(middle));
+            } else if (order < 0) {
+                low = middle + 1;
+            } else {
+                high = middle - 1;
             }
         }
         return Optional.empty();

@@ -3,6 +3,7 @@ package dev.muster.membership.lease;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Decision;
+import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Voter;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.log.OneLineLogger;
@@ -198,9 +199,10 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             return this;
         }
         viewBuilder.apply(event);
-        perform(downing.onViewChanged(nowNanos(), viewBuilder.build()));
+        Picture picture = viewBuilder.build();
+        perform(downing.onViewChanged(nowNanos(), picture));
         exitWatcher.onMembersChanged(
-                viewBuilder.build().census().voters().stream().map(Voter::node).collect(Collectors.toSet()));
+                picture.census().voters().stream().map(Voter::node).collect(Collectors.toSet()));
         exitWatcher.updateLivenessConnections(downing.livenessConnectionTargets());
         return this;
     }

@@ -4,6 +4,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.Judgement;
 import dev.muster.membership.downing.Picture;
+import dev.muster.membership.downing.Split;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -120,12 +121,9 @@ final class DowningCandidates {
     }
 
     private static List<NodeId> downingOrder(Census census) {
-        List<NodeId> order = new ArrayList<>(census.certain());
-        for (NodeId node : census.settled()) {
-            if (!order.contains(node)) {
-                order.add(node);
-            }
-        }
+        SortedSet<NodeId> up = census.certain();
+        List<NodeId> order = new ArrayList<>(up);
+        order.addAll(Split.without(census.settled(), up));
         return order;
     }
 

@@ -169,7 +169,14 @@ public final class DowningStateMachine {
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** Handles a message from another node. Messages from nodes that are down or are not members are ignored. */
+    /**
+     * Handles a message from another node. Messages from nodes that are down or are not members are ignored.
+     *
+     * <p>Both the message rate and the cost of counting a quorum grow with the cluster. In a large cluster, a renewal
+     * or a vote is therefore stored and answered immediately, but quorums are counted only at the next {@link #tick}.
+     * That can delay a lease or a decision, as a slow network does, but never extends a lease, which runs from the time
+     * at which its renewal was sent.
+     */
     public List<DowningOutput> receive(long nowNanos, NodeId from, LeaseMessage message) {
         List<DowningOutput> outputs = new ArrayList<>();
         if (picture.census().isIn(from)) {
@@ -186,7 +193,11 @@ public final class DowningStateMachine {
                 throw new AssertionError("unhandled " + message);
             }
         }
-        return advance(nowNanos, outputs);
+        boolean canWaitForTick =
+                renewals.isLargeCluster(picture.census().voters().size())
+                        && !renewals.isDue(nowNanos)
+                        && holder.expiryNanos() == publishedExpiryNanos;
+        return canWaitForTick ? outputs : advance(nowNanos, outputs);
     }
 
     /** Handles the result of a {@link DowningOutput.ProbePort}. */
@@ -315,7 +326,7 @@ public final class DowningStateMachine {
         boolean isRecordCurrent =
                 vote.recordRevision() <= recordedVoters.record().revision();
         if (vote.grant() == LeaseMessage.Grant.GRANTED && !isBarred && isRecordCurrent) {
-            holder.onGrant(nowNanos, vote.number(), from);
+            holder.onGrant(vote.number(), from);
         }
     }
 
@@ -342,6 +353,7 @@ public final class DowningStateMachine {
     }
 
     private List<DowningOutput> advance(long nowNanos, List<DowningOutput> outputs) {
+        holder.countGrants(nowNanos);
         if (hasDownedSelf || !picture.census().isIn(self)) {
             holder.dropLease(nowNanos);
         } else {
@@ -349,8 +361,7 @@ public final class DowningStateMachine {
             decisions.probeSuspectedMembers(nowNanos, picture.census(), suspected, outputs);
             decisions.reportDownedMembersAsFenced(picture.census(), outputs);
             SortedSet<NodeId> dead = deadMembers.findDeadMembers(picture.census());
-            if (holder.excludeDeadMembers(
-                    nowNanos, dead, Split.without(picture.census().present(), dead))) {
+            if (holder.excludeDeadMembers(nowNanos, dead, picture.census())) {
                 grantor.onVotersChanged(nowNanos);
             }
             decisions.withdrawObsoleteDecisions(picture.census(), judgement);

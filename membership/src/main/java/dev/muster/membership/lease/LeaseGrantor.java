@@ -30,6 +30,9 @@ final class LeaseGrantor {
     private final SortedSet<NodeId> unreachableExiting = new TreeSet<>();
     private final SortedMap<NodeId, Long> lastGrantNanos = new TreeMap<>();
     private final SortedMap<NodeId, AcceptedClaims> claimsByClaimant = new TreeMap<>();
+    /** The nodes with at least one accepted claim. There are usually none, so a vote need not visit every member. */
+    private final SortedSet<NodeId> activeClaimants = new TreeSet<>();
+
     private long votersChangedNanos;
 
     /** A node's latest renewal, and those of its claims that this node has accepted. */
@@ -147,7 +150,7 @@ final class LeaseGrantor {
                     .limit(LeaseMessage.MAX_NODES - remainingLeases.size())
                     .forEach(node -> remainingLeases.add(new RemainingLease(node, 0)));
         }
-        claimsByClaimant.put(from, new AcceptedClaims(renewal, accepted));
+        storeClaims(from, new AcceptedClaims(renewal, accepted));
         if (!isDenied) {
             lastGrantNanos.put(from, nowNanos);
         }
@@ -192,7 +195,16 @@ final class LeaseGrantor {
 
     /** Records this node's own claims, which bind it as a voter just like those of other nodes. */
     void setOwnClaims(LeaseMessage.Renew renewal, SortedMap<NodeId, Claim.Kind> kinds) {
-        claimsByClaimant.put(self, new AcceptedClaims(renewal, new TreeMap<>(kinds)));
+        storeClaims(self, new AcceptedClaims(renewal, new TreeMap<>(kinds)));
+    }
+
+    private void storeClaims(NodeId claimant, AcceptedClaims claims) {
+        claimsByClaimant.put(claimant, claims);
+        if (claims.kinds().isEmpty()) {
+            activeClaimants.remove(claimant);
+        } else {
+            activeClaimants.add(claimant);
+        }
     }
 
     private SortedMap<NodeId, Claim.Kind> acceptedClaimsFrom(NodeId claimant) {
@@ -213,8 +225,8 @@ final class LeaseGrantor {
 
     /** Returns whether this node has made or accepted a claim on {@code node}, and so must not grant it a lease. */
     boolean hasAcceptedClaimOn(NodeId node) {
-        return claimsByClaimant.values().stream()
-                .anyMatch(claims -> claims.kinds().containsKey(node));
+        return activeClaimants.stream()
+                .anyMatch(claimant -> acceptedClaimsFrom(claimant).containsKey(node));
     }
 
     /**
@@ -228,7 +240,7 @@ final class LeaseGrantor {
     /** Returns the members that a node outside {@code excludedClaimants} has declared fenced. */
     SortedSet<NodeId> membersFencedByOthersThan(Collection<NodeId> excludedClaimants) {
         SortedSet<NodeId> fenced = new TreeSet<>();
-        claimsByClaimant.forEach((claimant, claims) -> claims.kinds().forEach((node, kind) -> {
+        activeClaimants.forEach(claimant -> acceptedClaimsFrom(claimant).forEach((node, kind) -> {
             if (kind == Claim.Kind.FENCED && !excludedClaimants.contains(claimant)) {
                 fenced.add(node);
             }
@@ -239,6 +251,7 @@ final class LeaseGrantor {
     void retainMembers(Collection<NodeId> members) {
         lastGrantNanos.keySet().retainAll(members);
         claimsByClaimant.keySet().retainAll(members);
+        activeClaimants.retainAll(members);
         unreachableExiting.retainAll(members);
     }
 }

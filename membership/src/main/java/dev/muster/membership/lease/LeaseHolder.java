@@ -28,6 +28,8 @@ final class LeaseHolder {
     private final OwnLease lease;
     private final JointQuorum jointQuorum;
     private final SelfDowningTimer selfDowningTimer;
+    /** The numbers of the renewals that have received a grant since the last {@link #countGrants}. */
+    private final SortedSet<Long> uncountedRenewals = new TreeSet<>();
 
     LeaseHolder(
             NodeId self,
@@ -70,11 +72,11 @@ final class LeaseHolder {
      *
      * @return whether the current set of voters changed
      */
-    boolean excludeDeadMembers(long nowNanos, SortedSet<NodeId> dead, SortedSet<NodeId> living) {
+    boolean excludeDeadMembers(long nowNanos, SortedSet<NodeId> dead, Census census) {
         boolean isChanged = false;
-        if (hasLease(nowNanos)) {
+        if (hasLease(nowNanos) && !dead.isEmpty()) {
             dead.forEach(jointQuorum::exemptFromPastQuorums);
-            boolean lacksQuorum = !jointQuorum.isQuorum(living);
+            boolean lacksQuorum = !jointQuorum.isQuorum(Split.without(census.present(), dead));
             for (NodeId node : dead) {
                 isChanged |= lacksQuorum && jointQuorum.excludeIfFailedJoiner(node);
             }
@@ -97,9 +99,16 @@ final class LeaseHolder {
         evaluateRenewal(nowNanos, renewalNumber);
     }
 
-    void onGrant(long nowNanos, long renewalNumber, NodeId voter) {
+    /** Stores a grant. The caller must call {@link #countGrants} afterward, but may do so once for many grants. */
+    void onGrant(long renewalNumber, NodeId voter) {
         lease.onGrant(renewalNumber, voter);
-        evaluateRenewal(nowNanos, renewalNumber);
+        uncountedRenewals.add(renewalNumber);
+    }
+
+    /** Checks whether the grants that were stored since the last call complete a quorum. */
+    void countGrants(long nowNanos) {
+        uncountedRenewals.forEach(renewalNumber -> evaluateRenewal(nowNanos, renewalNumber));
+        uncountedRenewals.clear();
     }
 
     /**

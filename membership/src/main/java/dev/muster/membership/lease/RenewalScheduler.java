@@ -47,6 +47,11 @@ final class RenewalScheduler {
         isUrgent = true;
     }
 
+    boolean isLargeCluster(int memberCount) {
+        // Simulation only: with the rule disabled, a small cluster behaves like a large one. This is safe.
+        return memberCount > MAX_SMALL_CLUSTER_SIZE || disabledRules.contains(DowningRule.SMALL_CLUSTERS_ASK_ALL);
+    }
+
     boolean isDue(long nowNanos) {
         return isUrgent || nowNanos - nextRenewalNanos >= 0;
     }
@@ -56,9 +61,7 @@ final class RenewalScheduler {
      * routine.
      */
     void send(long nowNanos, LeaseMessage.Renew renewal, SortedSet<NodeId> members, List<DowningOutput> outputs) {
-        // Simulation only: with the rule disabled, a small cluster renews like a large one. This is safe.
-        boolean isLarge =
-                members.size() > MAX_SMALL_CLUSTER_SIZE || disabledRules.contains(DowningRule.SMALL_CLUSTERS_ASK_ALL);
+        boolean isLarge = isLargeCluster(members.size());
         boolean wasRecentlyRenewed = holder.expiryNanos() - nowNanos > leaseDurationNanos - 2 * intervalNanos;
         // Planted bug (simulation only): with the rule disabled, a failed renewal does not widen the next one.
         boolean isRoutine = !isUrgent

@@ -78,6 +78,40 @@ class RenewalSchedulerTest {
     }
 
     @Test
+    void a_small_cluster_counts_each_grant_immediately() {
+        assertThat(among(32).isEntitled()).isTrue();
+    }
+
+    @Test
+    void a_large_cluster_counts_grants_at_the_next_tick_and_dates_the_lease_from_the_renewal() {
+        DowningHarness node = among(33);
+        assertThat(node.isEntitled()).isFalse();
+
+        assertThat(node.run(100)).contains(new DowningOutput.LeaseExpiryChanged(DowningHarness.at(3_000)));
+    }
+
+    @Test
+    void a_suspension_discards_the_grants_that_were_not_counted_yet() {
+        DowningHarness node = among(33);
+        node.voting.clear();
+
+        node.suspended();
+        node.run(100);
+
+        assertThat(node.isEntitled()).isFalse();
+    }
+
+    @Test
+    void a_large_cluster_denies_a_claimed_member_without_waiting_for_a_tick() {
+        DowningHarness node = among(33);
+
+        node.asks(others.first(), DowningHarness.claim(others.last(), LeaseMessage.Claim.Kind.UNREACHABLE));
+
+        assertThat(node.asks(others.last()))
+                .containsExactly(DowningHarness.vote(others.last(), 1, LeaseMessage.Grant.DENIED));
+    }
+
+    @Test
     void the_first_renewal_after_a_pause_goes_to_all_members() {
         DowningHarness node = among(40);
         node.voting.clear();
