@@ -18,6 +18,7 @@ import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchRun;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.membership.IdleCostBenchmark;
+import dev.muster.benchmarks.membership.LeaseCostBenchmark;
 import dev.muster.benchmarks.memory.MemoryBenchmark;
 import dev.muster.benchmarks.micro.JmhRunner;
 import dev.muster.benchmarks.observation.ObservationBenchmark;
@@ -70,6 +71,7 @@ public final class Bench {
             new Case("failover", "time until entities reply again after a node failure", FailoverBenchmark::run),
             new Case("restart", "request latency while nodes are killed, leave or start", RestartBenchmark::run),
             new Case("membership", "traffic and CPU time of an idle cluster member", IdleCostBenchmark::run),
+            new Case("leases", "CPU time of the lease protocol with up to 1,000 members", LeaseCostBenchmark::run),
             new Case(
                     "pages",
                     "CPU cost of the console, and /ready latency with half-sent requests",
