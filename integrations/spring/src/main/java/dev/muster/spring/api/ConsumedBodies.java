@@ -1,6 +1,7 @@
 package dev.muster.spring.api;
 
 import java.util.Locale;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +29,10 @@ final class ConsumedBodies {
         return new byte[] {'?'};
     }
 
-    static byte[] replaceIfConsumed(byte[] body, long contentLength) {
-        return body.length == 0 && contentLength > 0 ? placeholder() : body;
+    /** A chunked body has no declared length, so it counts as announced if the request states its content type. */
+    static byte[] replaceIfConsumed(byte[] body, long contentLength, Function<String, @Nullable String> headers) {
+        boolean isAnnounced = contentLength > 0
+                || (headers.apply("Transfer-Encoding") != null && headers.apply("Content-Type") != null);
+        return body.length == 0 && isAnnounced ? placeholder() : body;
     }
 }

@@ -95,7 +95,8 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
         }
         return DataBufferUtils.takeUntilByteCount(request.getBody(), maxBodyBytes + 1L)
                 .collect(ByteArrayOutputStream::new, ReactiveApiMapping::appendAndRelease)
-                .map(body -> ConsumedBodies.replaceIfConsumed(body.toByteArray(), length));
+                .map(body ->
+                        ConsumedBodies.replaceIfConsumed(body.toByteArray(), length, request.getHeaders()::getFirst));
     }
 
     private static void appendAndRelease(ByteArrayOutputStream body, DataBuffer buffer) {

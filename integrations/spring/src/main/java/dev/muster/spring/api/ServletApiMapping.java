@@ -121,7 +121,8 @@ final class ServletApiMapping implements HandlerMapping, Ordered {
         long length = request.getContentLengthLong();
         byte[] body = ConsumedBodies.isForm(request.getContentType(), length)
                 ? ConsumedBodies.placeholder()
-                : ConsumedBodies.replaceIfConsumed(request.getInputStream().readNBytes(maxBodyBytes + 1), length);
+                : ConsumedBodies.replaceIfConsumed(
+                        request.getInputStream().readNBytes(maxBodyBytes + 1), length, request::getHeader);
         return new ApiRequest(
                 request.getMethod(), path, requireNonNullElse(request.getQueryString(), ""), caller, body);
     }
