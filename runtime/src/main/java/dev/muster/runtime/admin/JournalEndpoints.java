@@ -63,7 +63,7 @@ final class JournalEndpoints {
     JournalSize readSize() {
         Config config = node.system().settings().config();
         if (config.getString(JoinCheck.JOURNAL_KEY).isEmpty()) {
-            throw new AdminRequestException(404, "this node has no journal, because no entity stores anything");
+            throw new AdminRequestException(404, "this node has no journal, because no hosted entity stores anything");
         }
         List<String> faults = StoreHealth.of(node.system()).faults().stream()
                 .map(StoreFault::sentence)

@@ -197,7 +197,7 @@ public record StartupPlan(
      */
     ServedStore serveStore(ClassicActorSystemProvider system) {
         if (checkedStore == null) {
-            return () -> CompletableFuture.completedFuture("no journal, because no entity stores anything");
+            return () -> CompletableFuture.completedFuture("no journal, because no hosted entity stores anything");
         }
         try {
             return store.provider().serve(system, checkedStore);

@@ -75,11 +75,9 @@ public final class NodeStore extends Setup {
      * @throws IllegalStateException if the node has no store
      */
     public static void requireStore(ClassicActorSystemProvider system) {
-        if (system.classicSystem()
-                .settings()
-                .config()
-                .getString(JOURNAL_IDENTITY_KEY)
-                .isEmpty()) {
+        Config config = system.classicSystem().settings().config();
+        if (config.hasPath(JOURNAL_IDENTITY_KEY)
+                && config.getString(JOURNAL_IDENTITY_KEY).isEmpty()) {
             throw new IllegalStateException(
                     "this node has no store, because it hosts no entity type that stores anything; read stored ids, states and events on a node that hosts the type");
         }
