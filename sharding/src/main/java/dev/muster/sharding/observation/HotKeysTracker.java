@@ -2,6 +2,7 @@ package dev.muster.sharding.observation;
 
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.IntStream;
 
@@ -26,9 +27,16 @@ public final class HotKeysTracker {
     /** Accessed only by the thread that calls {@link #tick}. */
     private long lastTickNanos;
 
+    /** The messages to each shard since {@link #lastTakenNanos}. */
+    private final AtomicLongArray untakenCounts;
+    /** Accessed only by the thread that calls {@link #takeRatesSinceLastCall}. */
+    private long lastTakenNanos;
+
     public HotKeysTracker(int shardCount) {
         long nowNanos = System.nanoTime();
         lastTickNanos = nowNanos;
+        lastTakenNanos = nowNanos;
+        untakenCounts = new AtomicLongArray(shardCount);
         stripes = IntStream.range(0, STRIPES)
                 .mapToObj(stripe -> new Stripe(
                         new ReentrantLock(),
@@ -52,6 +60,7 @@ public final class HotKeysTracker {
     }
 
     private void recordSample(String id, int shard, int sampleWeight) {
+        untakenCounts.addAndGet(shard, sampleWeight);
         long nowNanos = System.nanoTime();
         int firstStripe = (int) Thread.currentThread().getId();
         for (int attempt = 0; attempt < STRIPES; attempt++) {
@@ -82,6 +91,19 @@ public final class HotKeysTracker {
                         .mapToDouble(shard -> left[shard] + right[shard])
                         .toArray())
                 .orElseThrow();
+    }
+
+    /**
+     * Returns the mean messages per second of each shard since the previous call, indexed by shard number. Unlike the
+     * decaying rates, these are correct soon after a shard has moved. Must not be called concurrently.
+     */
+    public double[] takeRatesSinceLastCall(long nowNanos) {
+        // Over less than a second, a single sample would look like a high rate.
+        double seconds = Math.max(1, (nowNanos - lastTakenNanos) / 1e9);
+        lastTakenNanos = nowNanos;
+        return IntStream.range(0, untakenCounts.length())
+                .mapToDouble(shard -> untakenCounts.getAndSet(shard, 0) / seconds)
+                .toArray();
     }
 
     private record Stripe(ReentrantLock lock, HotKeysSketch sketch, ShardRates shardRates) {

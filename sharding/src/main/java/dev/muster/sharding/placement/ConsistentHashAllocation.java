@@ -2,6 +2,7 @@ package dev.muster.sharding.placement;
 
 import dev.muster.membership.NodeLease;
 import dev.muster.sharding.ShardingSettings;
+import dev.muster.sharding.release.MessageRoles;
 import dev.muster.sharding.release.ReleaseRoles;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -48,6 +49,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     private final NodeLease lease;
     private final PlacementPolicy policy;
     private final Function<SortedMap<String, SortedSet<ShardId>>, CompletionStage<Collection<ShardId>>> prepareHandOffs;
+    private final ShardBalancing balancing;
     private final String typeName;
     private volatile @Nullable CachedPlacement cachedPlacement;
 
@@ -62,11 +64,13 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
             ActorSystem system,
             ShardingSettings settings,
             String typeName,
+            ShardBalancing balancing,
             Function<SortedMap<String, SortedSet<ShardId>>, CompletionStage<Collection<ShardId>>> prepareHandOffs) {
         this.cluster = Cluster.get(system);
         this.lease = NodeLease.of(Adapter.toTyped(system));
         this.policy = new PlacementPolicy(settings.shards(), settings.movesAtOnce());
         this.typeName = typeName;
+        this.balancing = balancing;
         this.prepareHandOffs = prepareHandOffs;
         HostRoles.parse(hostAndPort(cluster.selfAddress()), cluster.getSelfRoles());
     }
@@ -99,12 +103,14 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
 
     /**
      * Returns the shards to allocate before they are requested: all or none, as decided by
-     * {@link PlacementPolicy#shouldPreallocateAll}.
+     * {@link PlacementPolicy#shouldPreallocateAll}. None are allocated during planned moves, because they would take the room on the targets.
      */
     public List<String> shardsToPreallocate(Map<ActorRef, IndexedSeq<String>> allocations) {
         CurrentClusterState state = cluster.state();
         SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(regionsOfHosts(state, allocations));
-        return policy.shouldPreallocateAll(hosted, hostingMembers(state, typeName, hosted.keySet()))
+        List<PlacementMember> peers = hostingMembers(state, typeName, hosted.keySet());
+        return policy.shouldPreallocateAll(hosted, peers)
+                        && balancing.plannedHosts(typeName, peers).isEmpty()
                 ? allShards()
                 : List.of();
     }
@@ -131,9 +137,19 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         hostRegions.keySet().forEach(region -> regions.put(addressOf(region), region));
         List<PlacementMember> peers = hostingMembers(state, typeName, regions.keySet());
         Map<String, ActorRef> homes = new TreeMap<>();
+        SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(hostRegions);
+        SortedSet<ShardId> unplanned = new TreeSet<>(shards);
+        balancing.plannedHosts(typeName, peers).forEach((shard, address) -> {
+            ActorRef region = regions.get(address);
+            Collection<ShardId> onTarget = hosted.get(address);
+            if (region != null && onTarget != null && unplanned.remove(shard)) {
+                homes.put(shard.toString(), region);
+                onTarget.add(shard);
+            }
+        });
         placementFor(regions.keySet(), peers)
-                .ifPresent(placement -> policy.currentAllocation(placement, shardsByAddress(hostRegions), peers)
-                        .hostsFor(shards)
+                .ifPresent(placement -> policy.currentAllocation(placement, hosted, peers)
+                        .hostsFor(unplanned)
                         .forEach((shard, address) -> homes.put(shard.toString(), regions.get(address))));
         return homes;
     }
@@ -149,7 +165,9 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(regionsOfHosts(state, currentShardAllocations));
         List<PlacementMember> peers = hostingMembers(state, typeName, hosted.keySet());
         SortedSet<ShardId> due = placementFor(hosted.keySet(), peers)
-                .map(placement -> policy.shardsToMove(placement, hosted, parseShardIds(rebalanceInProgress), peers))
+                .map(placement -> new ShardLayout(
+                        placement, hosted, parseShardIds(rebalanceInProgress), peers, allHostsReport(state)))
+                .map(layout -> balancing.shardsToMove(typeName, policy, layout))
                 .orElseGet(TreeSet::new);
         if (due.isEmpty()) {
             return Futures.successful(Set.of());
@@ -166,6 +184,19 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
                 .apply(dueByAddress)
                 .thenApply(
                         quiesced -> quiesced.stream().map(ShardId::toString).collect(Collectors.toUnmodifiableSet())));
+    }
+
+    /**
+     * If this node lacks the role itself, as in a plain Pekko application, all members are assumed to run the same
+     * release.
+     */
+    private boolean allHostsReport(CurrentClusterState state) {
+        for (Member member : state.getMembers()) {
+            if (TypeRoles.hostsType(member.getRoles(), typeName) && !member.hasRole(MessageRoles.LOAD_REPORTS)) {
+                return !cluster.getSelfRoles().contains(MessageRoles.LOAD_REPORTS);
+            }
+        }
+        return true;
     }
 
     /** Filters out the regions of members that only coordinate the entity type and do not host it. */

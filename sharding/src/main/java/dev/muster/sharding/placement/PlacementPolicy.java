@@ -57,11 +57,14 @@ public record PlacementPolicy(int shards, int maxConcurrentMoves) {
             HomePlacement placement,
             Map<String, ? extends Collection<ShardId>> shardsByHost,
             Collection<PlacementMember> peers) {
-        Set<String> outdated = peers.stream()
+        return ShardAllocation.of(placement, shardsByHost, outdatedHosts(peers));
+    }
+
+    private static Set<String> outdatedHosts(Collection<PlacementMember> peers) {
+        return peers.stream()
                 .filter(peer -> peer.eligibility() == PlacementMember.Eligibility.OUTDATED)
                 .map(PlacementMember::address)
                 .collect(Collectors.toCollection(TreeSet::new));
-        return ShardAllocation.of(placement, shardsByHost, outdated);
     }
 
     /**
@@ -98,13 +101,23 @@ public record PlacementPolicy(int shards, int maxConcurrentMoves) {
             Map<String, ? extends Collection<ShardId>> shardsByHost,
             Set<ShardId> moving,
             Collection<PlacementMember> peers) {
+        return shardsToMove(placement, shardsByHost, moving, peers, Set.of());
+    }
+
+    /** Like the public overload, but selects shards that are {@code inUse} only if no others will do. */
+    SortedSet<ShardId> shardsToMove(
+            HomePlacement placement,
+            Map<String, ? extends Collection<ShardId>> shardsByHost,
+            Set<ShardId> moving,
+            Collection<PlacementMember> peers,
+            Set<ShardId> inUse) {
         int allowed = maxConcurrentMoves - moving.size();
         if (allowed <= 0 || !isMembershipStable(shardsByHost.keySet(), peers)) {
             return Collections.emptySortedSet();
         }
-        return currentAllocation(placement, excludeMoving(moving, shardsByHost), peers).surplusShards().stream()
-                .limit(allowed)
-                .collect(Collectors.toCollection(TreeSet::new));
+        ShardAllocation allocation =
+                ShardAllocation.of(placement, excludeMoving(moving, shardsByHost), outdatedHosts(peers), shards, inUse);
+        return allocation.surplusShards().stream().limit(allowed).collect(Collectors.toCollection(TreeSet::new));
     }
 
     private static SortedMap<String, List<ShardId>> excludeMoving(

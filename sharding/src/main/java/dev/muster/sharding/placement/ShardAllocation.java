@@ -24,7 +24,8 @@ import java.util.stream.IntStream;
  * <p>Shards are sticky: a shard stays where it is as long as every host and every zone can meet its quota, which is its
  * weighted mean rounded down or up. The fullest host therefore has as few shards as any assignment could give it. When
  * a quota is violated, the smallest possible number of shards moves. The {@link HomePlacement} decides which: first the
- * shards that would move to their home host, and last those that are already on it.
+ * shards that would move to their home host, and last those that are already on it. Shards that are known to be in use
+ * move only after all others, because {@link Rebalancer} has already balanced them.
  *
  * <p>Unassigned shards count toward the quotas, so nothing moves while there are enough of them to fill the hosts that
  * are below quota. A moved shard is not moved again until the set of hosts changes, regardless of how many shards are
@@ -45,22 +46,29 @@ public final class ShardAllocation {
     /** The host index of each shard, or {@link #NO_HOST}. */
     private final int[] owners;
 
+    /** The number of shards that the quotas divide among the hosts. */
+    private final int quotaTotal;
+
+    private final Set<ShardId> inUse;
     private final SortedSet<ShardId> surplus = new TreeSet<>();
 
-    private ShardAllocation(HomePlacement placement, int[] owners, Set<Integer> outdatedHosts) {
+    private ShardAllocation(
+            HomePlacement placement, int[] owners, Set<Integer> outdatedHosts, int quotaTotal, Set<ShardId> inUse) {
+        this.quotaTotal = quotaTotal;
+        this.inUse = inUse;
         this.placement = placement;
         this.owners = owners;
         this.outdatedHosts = outdatedHosts;
-        this.quotas = computeQuotas(placement, owners, outdatedHosts);
+        this.quotas = computeQuotas();
         collectSurplus();
     }
 
-    private static ShardQuotas computeQuotas(HomePlacement placement, int[] owners, Set<Integer> outdatedHosts) {
-        ShardQuotas quotas = outdatedHosts.isEmpty()
-                ? ShardQuotas.exact(placement.hosts(), owners.length)
-                : ShardQuotas.relaxed(placement.hosts(), owners.length);
-        Arrays.stream(owners).filter(host -> host != NO_HOST).forEach(quotas::addShardTo);
-        return quotas;
+    private ShardQuotas computeQuotas() {
+        ShardQuotas computed = outdatedHosts.isEmpty()
+                ? ShardQuotas.exact(placement.hosts(), quotaTotal)
+                : ShardQuotas.relaxed(placement.hosts(), quotaTotal);
+        Arrays.stream(owners).filter(host -> host != NO_HOST).forEach(computed::addShardTo);
+        return computed;
     }
 
     /** Creates the allocation for a cluster in which all hosts run the same release. */
@@ -79,6 +87,23 @@ public final class ShardAllocation {
             HomePlacement placement,
             Map<String, ? extends Collection<ShardId>> shardsByHost,
             Set<String> outdatedHosts) {
+        return of(placement, shardsByHost, outdatedHosts, placement.shardCount(), Set.of());
+    }
+
+    /** Returns the fewest moves that balance the given shards as if no others existed, as the new host of each. */
+    static SortedMap<ShardId, String> movesToBalance(
+            HomePlacement placement, Map<String, ? extends Collection<ShardId>> shardsByHost) {
+        int total = shardsByHost.values().stream().mapToInt(Collection::size).sum();
+        ShardAllocation allocation = of(placement, shardsByHost, Set.of(), total, Set.of());
+        return allocation.hostsFor(allocation.surplus);
+    }
+
+    static ShardAllocation of(
+            HomePlacement placement,
+            Map<String, ? extends Collection<ShardId>> shardsByHost,
+            Set<String> outdatedHosts,
+            int quotaTotal,
+            Set<ShardId> inUse) {
         int[] owners = new int[placement.shardCount()];
         Arrays.fill(owners, NO_HOST);
         Map<String, Integer> hostIndexes = new HashMap<>();
@@ -93,7 +118,7 @@ public final class ShardAllocation {
                 outdatedIndexes.add(number);
             }
         });
-        return new ShardAllocation(placement, owners, outdatedIndexes);
+        return new ShardAllocation(placement, owners, outdatedIndexes, quotaTotal, inUse);
     }
 
     /** Returns the shards that must leave their host to restore the quotas. */
@@ -117,7 +142,7 @@ public final class ShardAllocation {
      * Applies {@link #hostFor} to several shards, counting each toward the load of its host before placing the next.
      */
     public SortedMap<ShardId, String> hostsFor(SortedSet<ShardId> shards) {
-        ShardQuotas runningQuotas = computeQuotas(placement, owners, outdatedHosts);
+        ShardQuotas runningQuotas = computeQuotas();
         SortedMap<ShardId, String> hosts = new TreeMap<>();
         for (ShardId shard : shards) {
             int host = chooseHost(shard, runningQuotas);
@@ -210,7 +235,8 @@ public final class ShardAllocation {
                 order.add(shard);
             }
         }
-        order.sort(Comparator.comparingInt((Integer shard) -> ranks[shard])
+        order.sort(Comparator.comparing((Integer shard) -> inUse.contains(new ShardId(shard)))
+                .thenComparingInt(shard -> ranks[shard])
                 .thenComparing(shard -> scores[shard], Long::compareUnsigned)
                 .thenComparing(Comparator.naturalOrder()));
         return order;

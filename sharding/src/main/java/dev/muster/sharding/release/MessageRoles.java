@@ -28,6 +28,9 @@ public final class MessageRoles {
     /** The role of a member whose entities answer polls. */
     public static final String WATCHES = MembershipView.INTERNAL_ROLE_PREFIX + "watches";
 
+    /** The role of a member that reports the load of its shards to the coordinator. */
+    public static final String LOAD_REPORTS = MembershipView.INTERNAL_ROLE_PREFIX + "load-reports";
+
     private MessageRoles() {}
 
     /**

@@ -2,10 +2,11 @@ package dev.muster.sharding.routing;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.codec.Envelope;
+import dev.muster.sharding.placement.LoadReport;
 import java.util.List;
 import org.apache.pekko.actor.DeadLetterSuppression;
 
-/** The messages that nodes exchange to locate shards and hand them off. */
+/** The messages that nodes exchange to locate shards, hand them off and report their load. */
 public sealed interface ControlMessage extends Envelope {
     /** Returns the name of the entity type. */
     String type();
@@ -21,6 +22,12 @@ public sealed interface ControlMessage extends Envelope {
 
     /** Sent by the owner to its senders after the shard has stopped. */
     record ShardReleased(String type, int shard, NodeId owner, long epoch) implements ControlMessage {}
+
+    /** Sent by the coordinator to request a host's load, but only to members that advertise support for it. */
+    record QueryLoad(String type) implements ControlMessage, DeadLetterSuppression {}
+
+    /** The host's reply to {@link QueryLoad}. */
+    record LoadReported(String type, LoadReport report) implements ControlMessage, DeadLetterSuppression {}
 
     /** Sent by the coordinator to make an owner quiesce shards for a hand-off. */
     record PrepareHandOff(String type, List<Integer> shards, long round) implements ControlMessage {

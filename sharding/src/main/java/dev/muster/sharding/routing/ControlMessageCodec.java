@@ -3,12 +3,16 @@ package dev.muster.sharding.routing;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.placement.LoadReport;
+import dev.muster.sharding.placement.ShardId;
 import dev.muster.sharding.request.WireFields;
 import dev.muster.sharding.routing.ControlMessage.DrainShard;
 import dev.muster.sharding.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.routing.ControlMessage.HandOffWithdrawn;
+import dev.muster.sharding.routing.ControlMessage.LoadReported;
 import dev.muster.sharding.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.routing.ControlMessage.PrepareHandOff;
+import dev.muster.sharding.routing.ControlMessage.QueryLoad;
 import dev.muster.sharding.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.routing.ControlMessage.ShardReleased;
 import java.util.List;
@@ -16,6 +20,10 @@ import java.util.List;
 /** Encodes and decodes {@link ControlMessage}s. */
 final class ControlMessageCodec {
     private static final int MAX_SHARDS = 65_536;
+    /** Rates are sent in tenths of a message per second. */
+    private static final double RATE_SCALE = 10;
+
+    private static final long MAX_SCALED_RATE = 1L << 48;
 
     private ControlMessageCodec() {}
 
@@ -34,6 +42,10 @@ final class ControlMessageCodec {
             return "HD";
         } else if (control instanceof HandOffWithdrawn) {
             return "HW";
+        } else if (control instanceof QueryLoad) {
+            return "LQ";
+        } else if (control instanceof LoadReported) {
+            return "LR";
         }
         throw new AssertionError("unhandled " + control);
     }
@@ -60,7 +72,9 @@ final class ControlMessageCodec {
             writeShards(prepared.shards(), out).writeVarint(prepared.round());
         } else if (control instanceof HandOffWithdrawn withdrawn) {
             writeShards(withdrawn.shards(), out).writeVarint(withdrawn.round());
-        } else {
+        } else if (control instanceof LoadReported reported) {
+            writeReport(reported.report(), out);
+        } else if (!(control instanceof QueryLoad)) {
             throw new AssertionError("unhandled " + control);
         }
     }
@@ -77,8 +91,26 @@ final class ControlMessageCodec {
             case "HP" -> new PrepareHandOff(type, readShards(in), in.readVarint());
             case "HD" -> new HandOffPrepared(type, readShards(in), in.readVarint());
             case "HW" -> new HandOffWithdrawn(type, readShards(in), in.readVarint());
+            case "LQ" -> new QueryLoad(type);
+            case "LR" -> new LoadReported(type, readReport(in));
             default -> throw new MalformedFrameException("unknown kind");
         };
+    }
+
+    private static void writeReport(LoadReport report, FrameWriter out) {
+        out.writeVarint(report.shardsInUse().size());
+        for (LoadReport.ShardRate rate : report.shardsInUse()) {
+            out.writeVarint(rate.shard().number()).writeVarint(Math.round(rate.perSecond() * RATE_SCALE));
+        }
+    }
+
+    private static LoadReport readReport(FrameReader in) {
+        return new LoadReport(WireFields.readList(in, MAX_SHARDS, 2, ControlMessageCodec::readRate));
+    }
+
+    private static LoadReport.ShardRate readRate(FrameReader in) {
+        return new LoadReport.ShardRate(
+                new ShardId(WireFields.readShard(in)), in.readVarintAtMost(MAX_SCALED_RATE) / RATE_SCALE);
     }
 
     private static FrameWriter writeShards(List<Integer> shards, FrameWriter out) {

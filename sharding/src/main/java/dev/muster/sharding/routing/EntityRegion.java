@@ -13,6 +13,7 @@ import dev.muster.sharding.entity.LocalEntities;
 import dev.muster.sharding.observation.EntityTypeObserver;
 import dev.muster.sharding.observation.HotKeysTracker;
 import dev.muster.sharding.placement.ConsistentHashAllocation;
+import dev.muster.sharding.placement.LoadReport;
 import dev.muster.sharding.placement.ShardId;
 import dev.muster.sharding.request.AskRegistry;
 import dev.muster.sharding.request.PendingAsk;
@@ -21,6 +22,7 @@ import dev.muster.sharding.threads.EntityThreads;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -182,6 +184,19 @@ public final class EntityRegion implements EntityGateway {
         return routers.stream()
                 .map(router -> router.view(perSecond[router.shard().number()]))
                 .toList();
+    }
+
+    /** Returns the load of the hosted shards since the previous call. Must not be called concurrently. */
+    LoadReport takeLoadReport(long nowNanos) {
+        double[] perSecond = hotKeys.takeRatesSinceLastCall(nowNanos);
+        List<LoadReport.ShardRate> inUse = new ArrayList<>();
+        for (ShardRouter router : routers) {
+            double rate = perSecond[router.shard().number()];
+            if (router.hasActiveEntities() || (rate > 0 && router.isHosted())) {
+                inUse.add(new LoadReport.ShardRate(router.shard(), rate));
+            }
+        }
+        return new LoadReport(inUse);
     }
 
     /** Returns the number of messages that are held on this node until their shard is located. */

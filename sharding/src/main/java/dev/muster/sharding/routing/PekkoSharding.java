@@ -40,7 +40,7 @@ final class PekkoSharding {
         Config baseConfig = system.settings().config().getConfig("pekko.cluster.sharding");
         ClusterShardingSettings pekkoSettings = ClusterShardingSettings.create(shardingConfig(baseConfig, remember));
         ConsistentHashAllocation allocation = new ConsistentHashAllocation(
-                system, settings, typeName, node.createHandOffCoordinator(typeName)::prepare);
+                system, settings, typeName, node.balancing(), node.createHandOffCoordinator(typeName)::prepare);
         Supplier<ActorRef> region = () -> ClusterSharding.get(system)
                 .start(
                         typeName,

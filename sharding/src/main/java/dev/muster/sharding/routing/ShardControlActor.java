@@ -3,8 +3,10 @@ package dev.muster.sharding.routing;
 import dev.muster.sharding.routing.ControlMessage.DrainShard;
 import dev.muster.sharding.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.routing.ControlMessage.HandOffWithdrawn;
+import dev.muster.sharding.routing.ControlMessage.LoadReported;
 import dev.muster.sharding.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.routing.ControlMessage.PrepareHandOff;
+import dev.muster.sharding.routing.ControlMessage.QueryLoad;
 import dev.muster.sharding.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.routing.ControlMessage.ShardReleased;
 import dev.muster.sharding.transport.StreamTransport;
@@ -82,6 +84,8 @@ final class ShardControlActor extends AbstractActorWithTimers {
                         released -> node.router(released.type(), released.shard())
                                 .ifPresent(router -> router.onShardReleased(released)))
                 .match(LocateShard.class, node::forwardLocateRequest)
+                .match(QueryLoad.class, this::reportLoad)
+                .match(LoadReported.class, this::onLoadReported)
                 .match(PrepareHandOff.class, this::onPrepareHandOff)
                 .match(
                         HandOffPrepared.class,
@@ -99,6 +103,18 @@ final class ShardControlActor extends AbstractActorWithTimers {
                 .match(MemberDowned.class, this::onMemberRemoved)
                 .match(MemberRemoved.class, this::onMemberRemoved)
                 .build();
+    }
+
+    private void reportLoad(QueryLoad query) {
+        EntityRegion region = node.gateway(query.type());
+        if (region != null && region.isHosting()) {
+            getSender().tell(new LoadReported(query.type(), region.takeLoadReport(System.nanoTime())), getSelf());
+        }
+    }
+
+    private void onLoadReported(LoadReported message) {
+        node.memberOf(getSender())
+                .ifPresent(host -> node.balancing().onReport(message.type(), host.address(), message.report()));
     }
 
     /** Ignores requests from nodes that are no longer members. */

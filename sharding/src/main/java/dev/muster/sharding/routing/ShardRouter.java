@@ -272,6 +272,12 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         return host != null;
     }
 
+    /** Returns whether any of the shard's entities is in memory on this node. */
+    boolean hasActiveEntities() {
+        ShardHost current = host;
+        return current != null && !current.activations().isEmpty();
+    }
+
     /** Returns the shard's owner actor, or null if this node does not host the shard. */
     @Nullable
     ActorRef ownerActor() {

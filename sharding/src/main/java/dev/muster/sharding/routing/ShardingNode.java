@@ -9,6 +9,7 @@ import dev.muster.sharding.entity.ClusterFeatures;
 import dev.muster.sharding.entity.EntityTypeContext;
 import dev.muster.sharding.observation.Observers;
 import dev.muster.sharding.placement.ConsistentHashAllocation;
+import dev.muster.sharding.placement.ShardBalancing;
 import dev.muster.sharding.placement.TypeRoles;
 import dev.muster.sharding.release.MessageRoles;
 import dev.muster.sharding.release.ReleaseRoles;
@@ -19,6 +20,7 @@ import dev.muster.sharding.request.IdempotencyKey;
 import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.request.WatchKey;
 import dev.muster.sharding.routing.ControlMessage.LocateShard;
+import dev.muster.sharding.routing.ControlMessage.QueryLoad;
 import dev.muster.sharding.transport.OutboundStreams;
 import dev.muster.sharding.transport.StreamItem;
 import dev.muster.sharding.transport.StreamTransport;
@@ -84,6 +86,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     private final Set<String> retiredTypes;
     private final Observers observers;
     private final AtomicLong lastEpoch = new AtomicLong();
+    private final ShardBalancing balancing;
     private final ActorRef controlActor;
     private final GracefulLeave gracefulLeave = new GracefulLeave(this);
 
@@ -101,6 +104,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
         this.counters = ShardingStats.of(system);
         this.transport = StreamTransport.of(system);
         this.asks = AskRegistry.of(system);
+        this.balancing = new ShardBalancing(this::requestLoadReport);
         this.controlActor = ShardControlActor.start(system, this);
         transport.start(this);
     }
@@ -162,6 +166,14 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
 
     ActorRef controlActor() {
         return controlActor;
+    }
+
+    ShardBalancing balancing() {
+        return balancing;
+    }
+
+    private void requestLoadReport(String address, String typeName) {
+        memberAt(address).ifPresent(host -> controlActorOf(host).tell(new QueryLoad(typeName), controlActor));
     }
 
     /** Creates and registers the hand-off coordinator of an entity type that this node starts to host or coordinate. */

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.ShardingSettings;
+import dev.muster.sharding.release.MessageRoles;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -47,6 +49,8 @@ final class ConsistentHashAllocationTest {
             """);
     private static final String[] ALL = names(0, SHARDS);
 
+    private final List<String> polled = new ArrayList<>();
+
     private ActorTestKit here;
     private ActorTestKit there;
     private ActorRef hereRegion;
@@ -55,7 +59,10 @@ final class ConsistentHashAllocationTest {
 
     @BeforeEach
     void startTwoNodes() {
-        here = ActorTestKit.create("muster", NODE);
+        here = ActorTestKit.create(
+                "muster",
+                ConfigFactory.parseMap(Map.of("pekko.cluster.roles", List.of(MessageRoles.LOAD_REPORTS)))
+                        .withFallback(NODE));
         hereRegion = Adapter.toClassic(here.createTestProbe().ref());
         ExtendedActorSystem system = (ExtendedActorSystem) Adapter.toClassic(here.system());
         startThere("");
@@ -63,6 +70,7 @@ final class ConsistentHashAllocationTest {
                 system,
                 new ShardingSettings(SHARDS, 3),
                 "Cart",
+                new ShardBalancing((address, type) -> polled.add(address)),
                 leaving -> CompletableFuture.completedFuture(
                         leaving.values().stream().flatMap(Collection::stream).toList()));
     }
@@ -132,6 +140,20 @@ final class ConsistentHashAllocationTest {
                         .isCompleted())
                 .as("an answer that there is no host would be written as an error, for each shard")
                 .isFalse();
+    }
+
+    @Test
+    @Tag("slow")
+    void a_host_of_an_earlier_version_is_not_asked_for_its_load() {
+        joinCluster(here);
+        awaitUp(1);
+        join(rebalance(Set.of(), "1"));
+        joinCluster(there);
+        awaitUp(2);
+
+        join(allocation.rebalance(Map.of(hereRegion, seq("1"), thereRegion, seq("2")), Set.of()));
+
+        assertThat(polled).containsExactly(address(here));
     }
 
     @ParameterizedTest

@@ -139,7 +139,11 @@ class CoordinatorActorTest {
 
     private Replicator.Get<?> start() {
         ConsistentHashAllocation allocation = new ConsistentHashAllocation(
-                system, ShardingSettings.defaults(), "Door", due -> CompletableFuture.completedFuture(List.of()));
+                system,
+                ShardingSettings.defaults(),
+                "Door",
+                new ShardBalancing((address, type) -> {}),
+                due -> CompletableFuture.completedFuture(List.of()));
         ClusterShardingSettings settings = ClusterShardingSettings.create(system);
         ActorRef replicator = store.getRef();
         coordinator = system.actorOf(Props.create(

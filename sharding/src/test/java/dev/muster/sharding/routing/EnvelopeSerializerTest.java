@@ -21,6 +21,8 @@ import dev.muster.sharding.delivery.StoredReply;
 import dev.muster.sharding.delivery.WakeupEntries;
 import dev.muster.sharding.delivery.WakeupSchedule;
 import dev.muster.sharding.entity.RememberedEntities;
+import dev.muster.sharding.placement.LoadReport;
+import dev.muster.sharding.placement.ShardId;
 import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.IdempotencyKey;
@@ -106,6 +108,9 @@ class EnvelopeSerializerTest {
                 new PrepareHandOff("Counter", List.of(1, 2, 255), 9),
                 new HandOffPrepared("Counter", List.of(), 9),
                 new HandOffWithdrawn("Counter", List.of(3), 9),
+                new ControlMessage.QueryLoad("Counter"),
+                new ControlMessage.LoadReported(
+                        "Counter", new LoadReport(List.of(new LoadReport.ShardRate(new ShardId(3), 12.5)))),
                 new StreamCredit(NODE, -7, 3, 1, new StreamPosition(2, 130, 9_000)),
                 new StreamBatch(
                         NODE, 7, 0, 1, new StreamPosition(2, 130, 9_000), 1, new Cbor(new byte[] {1, 2, 9, 0})));
