@@ -7,6 +7,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.ShardView;
+import dev.muster.sharding.placement.ShardId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,6 +58,44 @@ class ShardBalancingTest {
             ping(tenants);
             assertThat(nodes).extracting(ShardBalancingTest::entitiesOn).allMatch(count -> count >= 20 && count <= 50);
         });
+    }
+
+    @Test
+    void a_busy_shard_leaves_an_overloaded_node_and_the_hot_key_stays() {
+        Map<String, Object> settings = Map.of(
+                "muster.shards", 16, "muster.load-balancing.interval", "5 s", "muster.load-balancing.min-rate", 50);
+        startNode(settings);
+        startNode(settings);
+        Node first = nodes.get(0);
+        List<String> tenants =
+                IntStream.range(0, 100).mapToObj(number -> "tenant-" + number).toList();
+        await().atMost(PATIENCE).until(() -> {
+            ping(tenants);
+            return nodes.stream().allMatch(node -> node.sharding().localShards().get("Tenant") == 8);
+        });
+        List<String> local =
+                tenants.stream().filter(tenant -> isOn(first, tenant)).toList();
+        String hot = local.get(0);
+        String neighbor = local.stream()
+                .filter(tenant -> !ShardId.of(tenant, 16).equals(ShardId.of(hot, 16)))
+                .findFirst()
+                .orElseThrow();
+        List<String> traffic = IntStream.range(0, 300)
+                .mapToObj(index -> index % 3 == 0 ? neighbor : hot)
+                .toList();
+
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(50)).until(() -> {
+            ping(traffic);
+            return isOn(nodes.get(1), neighbor);
+        });
+
+        assertThat(isOn(first, hot)).isTrue();
+        assertThat(first.sharding().hot(Tenant.class).get(0).id()).isEqualTo(hot);
+        await().atMost(PATIENCE).until(() -> first.sharding().localShards().get("Tenant") == 8);
+    }
+
+    private static boolean isOn(Node node, String tenant) {
+        return node.shards(Tenant.class).get(ShardId.of(tenant, 16).number()).epoch() > 0;
     }
 
     private void startNode(Map<String, Object> settings) {

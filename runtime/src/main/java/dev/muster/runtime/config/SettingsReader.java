@@ -15,6 +15,7 @@ import dev.muster.runtime.Profile;
 import dev.muster.runtime.TlsSettings;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.delivery.ReplyRetentionReader;
+import dev.muster.sharding.placement.ShardBalancing;
 import dev.muster.sharding.release.MessageRoles;
 import dev.muster.sharding.threads.BlockingLimits;
 import java.nio.file.Path;
@@ -181,6 +182,7 @@ public final class SettingsReader {
             MessageRoles.limitRole(merged); // validates muster.largest-message
             ReplyRetentionReader.read(merged); // validates muster.once
             BlockingLimits.read(merged);
+            ShardBalancing.readSettings(merged); // validates muster.load-balancing
             return new NodeSettings(
                     muster.getString("cluster-name"),
                     readNetwork(muster, builderTls),

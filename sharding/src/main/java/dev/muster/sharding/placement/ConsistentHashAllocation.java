@@ -164,11 +164,14 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         CurrentClusterState state = cluster.state();
         SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(regionsOfHosts(state, currentShardAllocations));
         List<PlacementMember> peers = hostingMembers(state, typeName, hosted.keySet());
-        SortedSet<ShardId> due = placementFor(hosted.keySet(), peers)
-                .map(placement -> new ShardLayout(
-                        placement, hosted, parseShardIds(rebalanceInProgress), peers, allHostsReport(state)))
-                .map(layout -> balancing.shardsToMove(typeName, policy, layout))
-                .orElseGet(TreeSet::new);
+        Optional<HomePlacement> placement = placementFor(hosted.keySet(), peers);
+        if (placement.isEmpty()) {
+            balancing.onNoHosts(typeName);
+            return Futures.successful(Set.of());
+        }
+        ShardLayout layout = new ShardLayout(
+                placement.get(), hosted, parseShardIds(rebalanceInProgress), peers, allHostsReport(state));
+        SortedSet<ShardId> due = balancing.shardsToMove(typeName, policy, layout);
         if (due.isEmpty()) {
             return Futures.successful(Set.of());
         }

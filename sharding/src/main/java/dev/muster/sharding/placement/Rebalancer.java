@@ -26,6 +26,8 @@ import java.util.stream.Collectors;
  * <p>A shard is in use from the first report that lists it, for as long as this coordinator runs. Passivation therefore
  * moves nothing. A plan is repeated only if the hosts have changed or more shards are in use, so shards cannot
  * oscillate. No plan starts or continues during a membership change or a rollout.
+ *
+ * <p>The moves of the {@link LoadBalancer} are carried out as plans too.
  */
 @Pure
 final class Rebalancer {
@@ -45,7 +47,7 @@ final class Rebalancer {
     /** The hosts whose shards in use are known. */
     private final Set<String> reportedHosts = new TreeSet<>();
 
-    private final SortedMap<ShardId, Move> plan = new TreeMap<>();
+    private final SortedMap<ShardId, Leg> plan = new TreeMap<>();
     private long planProgressNanos;
 
     private List<PlacementHost> hosts = List.of();
@@ -55,7 +57,9 @@ final class Rebalancer {
     /** No plan is made until more shards than this are in use, or the members change. */
     private int plannedShardCount;
 
-    private record Move(String from, String to) {}
+    private boolean isBalancedByLoad;
+
+    private record Leg(String from, String to) {}
 
     Rebalancer(PlacementPolicy policy) {
         this.policy = policy;
@@ -100,6 +104,25 @@ final class Rebalancer {
         return targets;
     }
 
+    boolean hasPlan() {
+        return !plan.isEmpty();
+    }
+
+    /** Plans a move for load. There must be no other plan. */
+    void startMove(LoadBalancer.Move move, long nowNanos) {
+        plan.put(move.shard(), new Leg(move.from(), move.to()));
+        ShardId returned = move.returned();
+        if (returned != null) {
+            plan.put(returned, new Leg(move.to(), move.from()));
+        }
+        planProgressNanos = nowNanos;
+    }
+
+    /** Stops balancing the number of shards in use until the members change, because that would undo moves for load. */
+    void yieldToLoad() {
+        isBalancedByLoad = true;
+    }
+
     private SortedSet<ShardId> surplusShards(ShardLayout layout) {
         return policy.shardsToMove(
                 layout.placement(),
@@ -124,6 +147,7 @@ final class Rebalancer {
                                     && layout.shardsOn(host.address()).isEmpty());
             hosts = current;
             peers = layout.peers();
+            isBalancedByLoad = false;
             plan.clear();
             plannedShardCount = 0;
             lastUnskewedNanos = nowNanos;
@@ -157,7 +181,10 @@ final class Rebalancer {
     private void planIfSkewed(ShardLayout layout, long nowNanos) {
         Duration delay = hasNewHost ? DELAY_AFTER_JOIN : DELAY;
         // If every shard is in use, the quotas over all shards already give the same result.
-        boolean mayPlan = isUsageKnown(layout) && inUse.size() > plannedShardCount && inUse.size() < policy.shards();
+        boolean mayPlan = !isBalancedByLoad
+                && isUsageKnown(layout)
+                && inUse.size() > plannedShardCount
+                && inUse.size() < policy.shards();
         SortedMap<String, List<ShardId>> used = mayPlan ? usedShardsByHost(layout) : Collections.emptySortedMap();
         if (!mayPlan || !isSkewed(used)) {
             if (!hasNewHost || nowNanos - lastUnskewedNanos >= delay.toNanos()) {
@@ -178,7 +205,7 @@ final class Rebalancer {
         layout.owners().forEach((shard, owner) -> {
             String target = targets.get(shard);
             if (target != null && !target.equals(owner)) {
-                plan.put(shard, new Move(owner, target));
+                plan.put(shard, new Leg(owner, target));
             }
         });
         planProgressNanos = nowNanos;

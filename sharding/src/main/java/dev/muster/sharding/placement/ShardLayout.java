@@ -1,6 +1,7 @@
 package dev.muster.sharding.placement;
 
 import dev.muster.membership.wire.Pure;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,20 @@ record ShardLayout(
     Collection<ShardId> shardsOn(String address) {
         Collection<ShardId> shards = shardsByHost.get(address);
         return shards == null ? List.of() : shards;
+    }
+
+    /** Returns whether the quotas over all shards still hold if one shard moves to {@code target}. */
+    boolean meetsQuotasAfterMove(ShardId shard, String target) {
+        SortedMap<String, List<ShardId>> after = new TreeMap<>();
+        shardsByHost.forEach((address, shards) -> {
+            List<ShardId> hosted = new ArrayList<>(shards);
+            hosted.remove(shard);
+            if (address.equals(target)) {
+                hosted.add(shard);
+            }
+            after.put(address, hosted);
+        });
+        return ShardAllocation.of(placement, after).surplusShards().isEmpty();
     }
 
     /** Returns the address of each allocated shard. */

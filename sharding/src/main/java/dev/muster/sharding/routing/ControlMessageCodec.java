@@ -24,6 +24,7 @@ final class ControlMessageCodec {
     private static final double RATE_SCALE = 10;
 
     private static final long MAX_SCALED_RATE = 1L << 48;
+    private static final int MAX_ID_BYTES = 4 * LoadReport.BusiestEntity.MAX_ID_LENGTH;
 
     private ControlMessageCodec() {}
 
@@ -102,10 +103,21 @@ final class ControlMessageCodec {
         for (LoadReport.ShardRate rate : report.shardsInUse()) {
             out.writeVarint(rate.shard().number()).writeVarint(Math.round(rate.perSecond() * RATE_SCALE));
         }
+        LoadReport.BusiestEntity busiest = report.busiestEntity();
+        out.writeVarint(busiest == null ? 0 : 1);
+        if (busiest != null) {
+            out.writeString(busiest.id()).writeVarint(busiest.shard().number()).writeVarint(busiest.percentOfShard());
+        }
     }
 
     private static LoadReport readReport(FrameReader in) {
-        return new LoadReport(WireFields.readList(in, MAX_SHARDS, 2, ControlMessageCodec::readRate));
+        List<LoadReport.ShardRate> rates = WireFields.readList(in, MAX_SHARDS, 2, ControlMessageCodec::readRate);
+        return new LoadReport(rates, in.readVarintAtMost(1) == 0 ? null : readBusiestEntity(in));
+    }
+
+    private static LoadReport.BusiestEntity readBusiestEntity(FrameReader in) {
+        return new LoadReport.BusiestEntity(
+                in.readString(MAX_ID_BYTES), new ShardId(WireFields.readShard(in)), (int) in.readVarintAtMost(100));
     }
 
     private static LoadReport.ShardRate readRate(FrameReader in) {

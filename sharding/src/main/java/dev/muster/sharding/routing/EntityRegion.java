@@ -196,7 +196,20 @@ public final class EntityRegion implements EntityGateway {
                 inUse.add(new LoadReport.ShardRate(router.shard(), rate));
             }
         }
-        return new LoadReport(inUse);
+        return new LoadReport(inUse, inUse.isEmpty() ? null : busiestEntity());
+    }
+
+    /** Skips the entities that have moved away, whose rates take minutes to decay. */
+    private LoadReport.@Nullable BusiestEntity busiestEntity() {
+        for (HotEntity entity : hotEntities()) {
+            ShardRouter router = router(entity.id());
+            if (router.isHosted()) {
+                double shardRate = hotKeys.messageRatesByShard()[router.shard().number()];
+                double percent = 100 * (entity.perSecond() - entity.uncertainty()) / shardRate;
+                return new LoadReport.BusiestEntity(entity.id(), router.shard(), (int) Math.min(100, percent));
+            }
+        }
+        return null;
     }
 
     /** Returns the number of messages that are held on this node until their shard is located. */

@@ -104,7 +104,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
         this.counters = ShardingStats.of(system);
         this.transport = StreamTransport.of(system);
         this.asks = AskRegistry.of(system);
-        this.balancing = new ShardBalancing(this::requestLoadReport);
+        this.balancing = new ShardBalancing(config, this::requestLoadReport);
         this.controlActor = ShardControlActor.start(system, this);
         transport.start(this);
     }

@@ -70,7 +70,7 @@ final class ConsistentHashAllocationTest {
                 system,
                 new ShardingSettings(SHARDS, 3),
                 "Cart",
-                new ShardBalancing((address, type) -> polled.add(address)),
+                new ShardBalancing(system.settings().config(), (address, type) -> polled.add(address)),
                 leaving -> CompletableFuture.completedFuture(
                         leaving.values().stream().flatMap(Collection::stream).toList()));
     }

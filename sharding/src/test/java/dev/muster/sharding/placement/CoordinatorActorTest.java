@@ -142,7 +142,7 @@ class CoordinatorActorTest {
                 system,
                 ShardingSettings.defaults(),
                 "Door",
-                new ShardBalancing((address, type) -> {}),
+                new ShardBalancing(system.settings().config(), (address, type) -> {}),
                 due -> CompletableFuture.completedFuture(List.of()));
         ClusterShardingSettings settings = ClusterShardingSettings.create(system);
         ActorRef replicator = store.getRef();

@@ -100,10 +100,12 @@ final class RebalancerSimulation {
     }
 
     private LoadReport report(Set<ShardId> shards) {
-        return new LoadReport(shards.stream()
-                .filter(inUse::contains)
-                .map(shard -> new LoadReport.ShardRate(shard, 0))
-                .toList());
+        return new LoadReport(
+                shards.stream()
+                        .filter(inUse::contains)
+                        .map(shard -> new LoadReport.ShardRate(shard, 0))
+                        .toList(),
+                null);
     }
 
     int usedOn(PlacementHost host) {

@@ -110,7 +110,11 @@ class EnvelopeSerializerTest {
                 new HandOffWithdrawn("Counter", List.of(3), 9),
                 new ControlMessage.QueryLoad("Counter"),
                 new ControlMessage.LoadReported(
-                        "Counter", new LoadReport(List.of(new LoadReport.ShardRate(new ShardId(3), 12.5)))),
+                        "Counter",
+                        new LoadReport(
+                                List.of(new LoadReport.ShardRate(new ShardId(3), 12.5)),
+                                new LoadReport.BusiestEntity("\u20ac".repeat(500), new ShardId(3), 80))),
+                new ControlMessage.LoadReported("Counter", new LoadReport(List.of(), null)),
                 new StreamCredit(NODE, -7, 3, 1, new StreamPosition(2, 130, 9_000)),
                 new StreamBatch(
                         NODE, 7, 0, 1, new StreamPosition(2, 130, 9_000), 1, new Cbor(new byte[] {1, 2, 9, 0})));
