@@ -24,6 +24,7 @@ public final class StoreCtl {
               schema   prints or creates Muster's tables in PostgreSQL or Cassandra
               journal  backs up, checks or rescues the SQLite store, or copies it to PostgreSQL
               cluster  shows a cluster's voting members, or lets it continue without lost members
+              reshard  changes the number of shards of a stopped cluster
             Run a command without arguments to list its options.""";
 
     private StoreCtl() {}
@@ -32,7 +33,8 @@ public final class StoreCtl {
      * Runs a command and exits the JVM: with 0 on success, 1 if the command failed or found a problem, and 2 if the
      * arguments or settings are invalid or the store's driver is missing.
      *
-     * @param arguments {@code schema}, {@code journal} or {@code cluster}, followed by that command's arguments
+     * @param arguments {@code schema}, {@code journal}, {@code cluster} or {@code reshard}, followed by that command's
+     *     arguments
      */
     public static void main(String[] arguments) throws Exception {
         StoreCommandResult.runAndExit(() -> run(List.of(arguments), System.getenv()));
@@ -47,6 +49,7 @@ public final class StoreCtl {
             case "schema" -> new StoreCommandResult(0, StoreSchemaCommand.run(rest, environment));
             case "journal" -> runJournalCommand(rest, environment);
             case "cluster" -> new StoreCommandResult(0, ClusterCommand.run(rest, environment));
+            case "reshard" -> ReshardCommand.run(rest, environment);
             case "help", "--help", "-h" -> new StoreCommandResult(0, USAGE);
             default -> throw CommandArguments.invalidArguments(arguments.get(0), USAGE);
         };

@@ -1,9 +1,13 @@
 package dev.muster.sharding.startup;
 
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -28,6 +32,27 @@ record SettingsRecord(SortedMap<String, String> values) {
         SortedMap<String, String> next = new TreeMap<>(values);
         next.put(scope + " " + key, value);
         return new SettingsRecord(next);
+    }
+
+    /** Returns a record in which the scopes have the same value for a key as in {@code other}, or likewise none. */
+    SettingsRecord withValuesOf(SettingsRecord other, Collection<String> scopes, String key) {
+        SortedMap<String, String> next = new TreeMap<>(values);
+        for (String scope : scopes) {
+            next.remove(scope + " " + key);
+            other.get(scope, key).ifPresent(value -> next.put(scope + " " + key, value));
+        }
+        return new SettingsRecord(next);
+    }
+
+    /** Returns the scopes whose value for a key matches a condition. */
+    SortedSet<String> scopesWith(String key, Predicate<String> condition) {
+        SortedSet<String> scopes = new TreeSet<>();
+        values.forEach((name, value) -> {
+            if (name.endsWith(" " + key) && condition.test(value)) {
+                scopes.add(name.substring(0, name.length() - key.length() - 1));
+            }
+        });
+        return scopes;
     }
 
     String toText() {

@@ -49,7 +49,7 @@ public final class StoreChecks {
     static final String RETIRED_TYPES = "muster.retired-types";
 
     private static final String CHANGED_SETTINGS = "muster.changed-settings";
-    private static final String SHARDS = "muster.shards";
+    static final String SHARDS = "muster.shards";
     private static final String CLUSTER_NAME = "muster.cluster-name";
     private static final String LARGEST_MESSAGE = "muster.largest-message";
     private static final String EVENT_LOG = "muster.persistence.cassandra.journal.event-log";
@@ -59,7 +59,7 @@ public final class StoreChecks {
      * The key for the name of the cluster that hosts a type. The value is empty once the cluster has dropped the type
      * with no pending work.
      */
-    private static final String HOSTED_BY = "hosted-by";
+    static final String HOSTED_BY = "hosted-by";
 
     /**
      * The scope for the log of durable keys. It cannot clash with an entity type, whose name never contains a colon.
@@ -171,6 +171,7 @@ public final class StoreChecks {
      */
     public void checkAfterJoin(ReleaseContract contract) {
         SettingsRecord record = settingsStore.read();
+        requireNoUnfinishedReshard(record);
         // A type that the contract's release does not host has been dropped if no member hosts it either.
         Set<String> unhosted = findDroppedTypes(
                 contract, record, type -> contractBeforeJoin.absentTypes().contains(type) && !isHostedByMember(type));
@@ -240,7 +241,24 @@ public final class StoreChecks {
         return isLowered ? limit : Integer.MAX_VALUE;
     }
 
+    private void requireNoUnfinishedReshard(SettingsRecord record) {
+        for (String type :
+                record.scopesWith(SHARDS, value -> ReshardMarker.parse(value).isPresent())) {
+            if (storedTypes.containsKey(type)
+                    || record.get(type, HOSTED_BY).orElse(clusterName).equals(clusterName)) {
+                throw new StartupRejectedException("a change of " + SHARDS + " is in progress or was interrupted, so"
+                        + " the entities of " + type + " are only partly converted. Wait for it to end, or complete it"
+                        + " with: " + reshardCommand());
+            }
+        }
+    }
+
+    private String reshardCommand() {
+        return "muster ctl reshard " + clusterName + " " + shards + " --apply";
+    }
+
     private void requireSameSettings(SettingsRecord record) {
+        requireNoUnfinishedReshard(record);
         storedTypes.forEach((name, protocol) -> fixedSettings(protocol)
                 .forEach((key, value) -> record.get(name, key)
                         .filter(stored -> !stored.equals(value) && !isChangeConfirmed(key))
@@ -268,18 +286,19 @@ public final class StoreChecks {
         return values;
     }
 
-    private static StartupRejectedException newSettingMismatch(
+    private StartupRejectedException newSettingMismatch(
             String dataDescription, String key, String stored, String configured) {
         String consequence = switch (key) {
             case SHARDS -> "Reminders, unsent messages and remembered entities are found by their shard";
             case CLUSTER_NAME -> "Under another name, the cluster starts without those keys";
             default -> "Consumers miss the events that are stored while it is null";
         };
-        String condition = key.equals(SHARDS) ? "If there are none of these" : "To accept that";
+        String alternative = key.equals(SHARDS)
+                ? "To change the number, stop all nodes and run: " + reshardCommand()
+                : "To accept that, add \"" + key + "\" to " + CHANGED_SETTINGS + " instead";
         return new StartupRejectedException(dataDescription + " were stored with " + key + " = " + stored
-                + ", but this node has " + configured + ". "
-                + consequence + ". Set " + key + " to " + stored + ". " + condition + ", add \"" + key + "\" to "
-                + CHANGED_SETTINGS + " instead");
+                + ", but this node has " + configured + ". " + consequence + ". Set " + key + " to " + stored + ". "
+                + alternative);
     }
 
     /** Checks the shard count against the stored data for each type whose recorded count is missing or different. */
@@ -326,7 +345,8 @@ public final class StoreChecks {
                 "the reminders, unsent messages or remembered entities in the store were stored with "
                         + SHARDS + " = " + stored + ", but this node has " + shards + " and would not find them. Set "
                         + SHARDS
-                        + " to the number that the cluster had before");
+                        + " to the number that the cluster had before. To change the number, stop all nodes and run: "
+                        + reshardCommand());
     }
 
     private SettingsRecord withLocalTypes(SettingsRecord record) {

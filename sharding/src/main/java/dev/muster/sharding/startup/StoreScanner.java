@@ -127,7 +127,19 @@ final class StoreScanner {
 
     /** Returns whether any event was ever stored under a persistence id. */
     boolean hasEvents(String persistenceId) {
-        return readWithRetries(view -> view.readHighestSequenceNr(persistenceId)) > 0;
+        return readHighestSequenceNr(persistenceId) > 0;
+    }
+
+    long readHighestSequenceNr(String persistenceId) {
+        return readWithRetries(view -> view.readHighestSequenceNr(persistenceId));
+    }
+
+    /** Applies an action to the items in parallel. After a failure, the remaining actions are canceled. */
+    <I> void forEachInParallel(List<I> items, Consumer<I> action) {
+        Optional<Object> unused = findFirstInParallel(items, item -> {
+            action.accept(item);
+            return Optional.empty();
+        });
     }
 
     /**

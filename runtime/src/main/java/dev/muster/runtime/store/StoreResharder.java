@@ -1,0 +1,168 @@
+package dev.muster.runtime.store;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigValueFactory;
+import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.NodeId;
+import dev.muster.membership.Witness;
+import dev.muster.persistence.command.StoreCommandResult;
+import dev.muster.persistence.ctl.Resharder;
+import dev.muster.persistence.sqlite.LockedJournal;
+import dev.muster.runtime.NodeSettings;
+import dev.muster.sharding.journal.EntityJournals;
+import dev.muster.sharding.startup.ShardCountChange;
+import dev.muster.sharding.startup.ShardCountChange.TypeSummary;
+import dev.muster.sharding.startup.StartupRejectedException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.apache.pekko.actor.ActorSystem;
+
+/**
+ * Runs {@code muster ctl reshard}. It opens the store as a node does, but in a local actor system, checks that the
+ * cluster is stopped, and leaves the conversion to {@link ShardCountChange}.
+ */
+public final class StoreResharder implements Resharder {
+    private final UnaryOperator<EntityJournals> journalDecorator;
+
+    /** Called by {@link java.util.ServiceLoader}. */
+    public StoreResharder() {
+        this(UnaryOperator.identity());
+    }
+
+    /** Creates a resharder whose writes pass through a decorator, with which tests interrupt it. */
+    StoreResharder(UnaryOperator<EntityJournals> journalDecorator) {
+        this.journalDecorator = journalDecorator;
+    }
+
+    @Override
+    public StoreCommandResult reshard(Request request) {
+        NodeSettings.Storage.Store kind =
+                NodeSettings.Storage.Store.valueOf(request.store().toUpperCase(Locale.ROOT));
+        Config config = systemConfig(request);
+        NodeStore store = new NodeStore(kind, config, null);
+        String identity = store.provider().check(config).identity();
+        Path file = store.description().file();
+        if (file != null && request.isApplied()) {
+            requireUnused(file);
+        }
+        ActorSystem system = ActorSystem.create(
+                "muster-ctl",
+                store.toSystemSetup(
+                        config.withValue(NodeStore.JOURNAL_IDENTITY_KEY, ConfigValueFactory.fromAnyRef(identity))));
+        try {
+            return reshard(system, request, file != null || request.isStopConfirmed());
+        } catch (StartupRejectedException storeFailure) {
+            throw new IllegalStateException(storeFailure.getMessage(), storeFailure);
+        } finally {
+            system.terminate();
+            system.getWhenTerminated().toCompletableFuture().join();
+        }
+    }
+
+    private StoreCommandResult reshard(ActorSystem system, Request request, boolean isKnownToBeStopped) {
+        ShardCountChange change = new ShardCountChange(
+                system,
+                () -> StoreReaders.openView(system),
+                journalDecorator.apply(EntityJournals.of(system)),
+                request.clusterName(),
+                request.unrecordedTypes(),
+                request.shards());
+        String cluster = "cluster " + request.clusterName();
+        String count = request.shards() + (request.shards() == 1 ? " shard" : " shards");
+        if (change.isComplete()) {
+            return new StoreCommandResult(0, "The " + cluster + " already has " + count + "; nothing was changed.");
+        }
+        String table = formatTable(change.summarize());
+        if (!request.isApplied()) {
+            return new StoreCommandResult(
+                    1,
+                    table + "Nothing was changed. To convert the " + cluster + " to " + count
+                            + ", stop all of its nodes and add --apply.");
+        }
+        Witness witness = NodeStore.open(system).witness(request.clusterName());
+        ClusterRecord before = readRecord(witness);
+        if (before.revision() < 1 && !isKnownToBeStopped) {
+            throw new IllegalStateException("the store keeps no record of the members of the " + cluster
+                    + ", so it cannot tell whether they are running. Stop all of them, and add --they-are-stopped");
+        }
+        change.apply(() -> requireStopped(request.clusterName(), before, readRecord(witness)));
+        return new StoreCommandResult(
+                0,
+                table + "The " + cluster + " now has " + count + ". Start its nodes with muster.shards = "
+                        + request.shards() + ".");
+    }
+
+    /** Ignores the application's other settings, which could start a cluster member or load application classes. */
+    private static Config systemConfig(Request request) {
+        String plugins = "muster.persistence." + request.store();
+        return ConfigFactory.parseMap(Map.of(
+                        "pekko.loglevel",
+                        "off",
+                        "pekko.stdout-loglevel",
+                        "off",
+                        "pekko.actor.provider",
+                        "local",
+                        "pekko.persistence.journal.plugin",
+                        plugins + ".journal",
+                        "pekko.persistence.snapshot-store.plugin",
+                        plugins + ".snapshot",
+                        "pekko.persistence.state.plugin",
+                        plugins + ".state"))
+                .withFallback(request.storeConfig())
+                .withFallback(ConfigFactory.defaultReference());
+    }
+
+    /** SQLite drops the cluster record when its last user has stopped, so the file lock is the evidence there. */
+    private static void requireUnused(Path file) {
+        try {
+            LockedJournal.open(file).close();
+        } catch (SQLException failed) {
+            throw LockedJournal.explain(file, failed);
+        }
+    }
+
+    /** A node is in the record before it acts, and a cluster that has come and gone leaves a higher revision. */
+    private static void requireStopped(String clusterName, ClusterRecord before, ClusterRecord now) {
+        if (!now.voters().isEmpty()) {
+            String addresses = now.voters().stream().map(NodeId::address).collect(Collectors.joining(","));
+            throw new IllegalStateException("members of the cluster " + clusterName + " may be running at " + addresses
+                    + "; stop them first. If they have stopped without leaving the cluster, record that with: muster"
+                    + " ctl cluster without " + clusterName + " " + addresses + " --they-are-stopped");
+        } else if (now.revision() != before.revision()) {
+            throw new IllegalStateException(
+                    "a node of the cluster " + clusterName + " was started meanwhile; keep all nodes stopped");
+        }
+    }
+
+    private static ClusterRecord readRecord(Witness witness) {
+        try {
+            return witness.read().toCompletableFuture().join();
+        } catch (CompletionException failure) {
+            throw new IllegalStateException("failed to read the cluster record: " + failure.getCause(), failure);
+        }
+    }
+
+    private static String formatTable(List<TypeSummary> types) {
+        int width = types.stream().mapToInt(type -> type.type().length()).reduce("TYPE".length(), Math::max);
+        StringBuilder table = new StringBuilder(formatRow(width, "TYPE", "OLD-SHARDS", "SCHEDULED", "REMEMBERED"));
+        for (TypeSummary type : types) {
+            String shards = type.recordedShards().isPresent()
+                    ? Integer.toString(type.recordedShards().getAsInt())
+                    : type.isUnfinished() ? "unfinished" : "unknown";
+            table.append(formatRow(width, type.type(), shards, type.scheduledEntities(), type.rememberedEntities()));
+        }
+        return table.toString();
+    }
+
+    private static String formatRow(int width, String type, String shards, Object scheduled, Object remembered) {
+        return type + " ".repeat(width - type.length())
+                + String.format(Locale.ROOT, "  %-10s  %-9s  %s", shards, scheduled, remembered) + "\n";
+    }
+}

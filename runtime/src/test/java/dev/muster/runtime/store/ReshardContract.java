@@ -1,0 +1,190 @@
+package dev.muster.runtime.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.persistence.command.StoreCommandResult;
+import dev.muster.persistence.ctl.ReshardCommand;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.StartFailure;
+import dev.muster.sharding.journal.EntityJournals;
+import dev.muster.sharding.journal.JournalSession;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What {@code muster ctl reshard} does on every store, with real nodes before and after. */
+abstract class ReshardContract {
+    private static final Set<String> WRITES = Set.of("append", "saveSnapshot", "deleteTo", "deleteSnapshots");
+
+    /** Points a node to this test's store. */
+    abstract Node.Builder stored(Node.Builder node);
+
+    /** Returns the options that point the command to this test's store. */
+    abstract List<String> storeOptions();
+
+    @Test
+    @Tag("chaos")
+    void pending_work_runs_once_after_the_number_of_shards_is_raised() {
+        assertWorkSurvives(256, 1000);
+    }
+
+    @Test
+    @Tag("slow")
+    void pending_work_runs_once_after_the_number_of_shards_is_raised_and_lowered() {
+        assertWorkSurvives(256, 1000, 7);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_running_cluster_is_refused_and_stays_usable() {
+        Household household = new Household(3);
+        try (Node node = household.declareEntities(node(4)).start()) {
+            household.storeEntityWork(node);
+
+            assertThatThrownBy(() -> reshard("home", "8", "--apply", "--they-are-stopped"))
+                    .isInstanceOf(IllegalStateException.class)
+                    .hasMessageMatching(".*(is in use; stop all nodes|may be running at .*; stop them first).*");
+        }
+
+        assertEntityWorkRuns(household, 4);
+    }
+
+    @Test
+    @Tag("slow")
+    void no_node_starts_after_an_interruption_and_any_number_of_shards_completes_it() {
+        Household household = storeEntityWork(20, 4);
+
+        assertThat(isInterrupted(64, 30)).isTrue();
+
+        for (int shards : List.of(4, 64)) {
+            Node.Builder node = household
+                    .declareEntities(node(shards))
+                    .settings(Map.of("muster.changed-settings", List.of("muster.shards")));
+            assertThatThrownBy(() -> node.start().close())
+                    .isInstanceOf(StartFailure.class)
+                    .hasMessageContainingAll("was interrupted", "muster ctl reshard home " + shards + " --apply");
+        }
+        assertThat(reshard("home", "3", "--apply").text()).containsPattern("Alarm +unfinished +20 +0");
+        assertEntityWorkRuns(household, 3);
+    }
+
+    @Test
+    @Tag("chaos")
+    void an_interruption_after_any_write_loses_nothing() {
+        Household household = storeEntityWork(12, 2);
+
+        int writes = 0;
+        for (boolean wasInterrupted = true; wasInterrupted; writes++) {
+            wasInterrupted = false;
+            for (int shards : List.of(3, 2)) {
+                if (isInterrupted(shards, writes)) {
+                    wasInterrupted = true;
+                    assertThat(reshard("home", Integer.toString(shards), "--apply")
+                                    .text())
+                            .as("after %d writes toward %d shards", writes, shards)
+                            .containsPattern("Alarm +unfinished +12 +0")
+                            .containsPattern("Lamp +unfinished +0 +12");
+                }
+            }
+        }
+
+        assertThat(writes).isGreaterThan(40);
+        assertEntityWorkRuns(household, 2);
+    }
+
+    private void assertWorkSurvives(int oldShards, int... newShards) {
+        Household household = new Household(20);
+        try (Node first = household.declare(node(oldShards)).start();
+                Node second = household
+                        .declare(node(oldShards))
+                        .seeds(first.self().node().address())
+                        .start()) {
+            household.storeWork(second);
+        }
+
+        for (int shards : newShards) {
+            assertThat(reshard("home", Integer.toString(shards), "--apply").text())
+                    .contains("The cluster home now has " + shards + " shards");
+        }
+
+        household.release();
+        assertWorkRuns(
+                household,
+                household.declare(node(newShards[newShards.length - 1])),
+                household.expectedWork("rang ", "lit ", "woke ", "delivered to-", "consumed to-"));
+    }
+
+    final Household storeEntityWork(int size, int shards) {
+        Household household = new Household(size);
+        try (Node node = household.declareEntities(node(shards)).start()) {
+            household.storeEntityWork(node);
+        }
+        return household;
+    }
+
+    final void assertEntityWorkRuns(Household household, int shards) {
+        household.release();
+        assertWorkRuns(household, household.declareEntities(node(shards)), household.expectedWork("rang ", "lit "));
+    }
+
+    /** Sends no request, so the node has to find all work in the store. */
+    private static void assertWorkRuns(Household household, Node.Builder builder, List<String> expected) {
+        Node node = builder.start();
+        try {
+            await().atMost(Household.PATIENCE)
+                    .untilAsserted(() -> assertThat(household.finishedWork()).containsAll(expected));
+        } finally {
+            node.close();
+        }
+        assertThat(household.finishedWork()).containsExactlyInAnyOrderElementsOf(expected);
+    }
+
+    final Node.Builder node(int shards) {
+        return stored(Node.named("home").shards(shards));
+    }
+
+    final StoreCommandResult reshard(String... arguments) {
+        return ReshardCommand.run(withStoreOptions(arguments), Map.of());
+    }
+
+    private List<String> withStoreOptions(String... arguments) {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.addAll(storeOptions());
+        return all;
+    }
+
+    /** Runs the command on a store that accepts only so many writes to the shards, and returns whether it failed. */
+    private boolean isInterrupted(int shards, int writes) {
+        AtomicInteger writesLeft = new AtomicInteger(writes);
+        try {
+            new StoreResharder(journals -> limitWrites(journals, writesLeft))
+                    .reshard(ReshardCommand.parse(
+                            withStoreOptions("home", Integer.toString(shards), "--apply"), Map.of()));
+            return false;
+        } catch (IllegalStateException failure) {
+            assertThat(failure).hasMessageContainingAll("the power is off", "run this command again");
+            return true;
+        }
+    }
+
+    private static EntityJournals limitWrites(EntityJournals journals, AtomicInteger writesLeft) {
+        return persistenceId -> {
+            JournalSession session = journals.open(persistenceId);
+            return (JournalSession) Proxy.newProxyInstance(
+                    JournalSession.class.getClassLoader(),
+                    new Class<?>[] {JournalSession.class},
+                    (proxy, method, arguments) -> WRITES.contains(method.getName()) && writesLeft.getAndDecrement() <= 0
+                            ? CompletableFuture.failedFuture(new IOException("the power is off"))
+                            : method.invoke(session, arguments));
+        };
+    }
+}
