@@ -27,9 +27,9 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the polls of the nodes that watch one entity instance or follow its events. A poll for which there is nothing
- * new is parked until there is, or for a few seconds. Each node has one poll open at a time and carries its own
- * position, so nothing here outlives the instance, and the rate of replies is limited by how fast a node comes back.
+ * Answers the polls of the nodes that watch one entity instance or follow its events. A poll is parked until there is
+ * an update, for at most a few seconds. Each node has one poll open at a time and carries its own position, so nothing
+ * here outlives the instance, and the rate of replies is limited by how soon a node polls again.
  *
  * <p>Events and messages are sent as soon as they are committed. Queries run user code, so they are evaluated again by
  * a {@link Refresh} that queues behind the entity's other messages, once for any number of changes.

@@ -103,7 +103,8 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
 
     /**
      * Returns the shards to allocate before they are requested: all or none, as decided by
-     * {@link PlacementPolicy#shouldPreallocateAll}. None are allocated during planned moves, because they would take the room on the targets.
+     * {@link PlacementPolicy#shouldPreallocateAll}. None are allocated during planned moves, because they would take
+     * the room on the targets.
      */
     public List<String> shardsToPreallocate(Map<ActorRef, IndexedSeq<String>> allocations) {
         CurrentClusterState state = cluster.state();

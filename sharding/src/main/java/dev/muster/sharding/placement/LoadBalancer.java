@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
  * {@link #SHARD_REST_INTERVALS} intervals.
  *
  * <p>A <em>hot key</em> is a host's busiest entity, if it receives most messages of its shard and a sizable part of the
- * host's. Moving it would only move the problem and interrupt the most callers, so its shard stays and the others leave.
- * Lesser shards may move even if they have only one entity, which is the normal case for a type with few entities.
+ * host's. Moving it would only move the problem and interrupt the most callers, so its shard stays and the others
+ * leave. Lesser shards may move even if they have only one entity, which is the normal case for a type with few
+ * entities.
  */
 @Pure
 final class LoadBalancer {

@@ -226,7 +226,8 @@ abstract class SharedFeed<T> {
     }
 
     /**
-     * During a rollout, a value that one release cannot read stops being a problem once the entity or this node moves.
+     * Returns whether a failure ends the subscriptions. An unreadable value is retried during a rollout, because the
+     * owner and this node will soon run the same release.
      */
     final boolean isPermanent(Throwable failure) {
         return failure instanceof RequestRejected
