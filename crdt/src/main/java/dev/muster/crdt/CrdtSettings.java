@@ -73,6 +73,20 @@ public record CrdtSettings(
                 Duration.ofSeconds(5));
     }
 
+    /**
+     * Returns settings for nodes on a wide-area network: a flush interval of 50 ms, retransmission after 1 s, a digest
+     * interval of 3 s, and presence entries that are hidden after 15 s.
+     */
+    public static CrdtSettings wan() {
+        return new CrdtSettings(
+                Duration.ofMillis(50),
+                Duration.ofSeconds(1),
+                Duration.ofSeconds(3),
+                8 << 20,
+                Duration.ofSeconds(60),
+                Duration.ofSeconds(15));
+    }
+
     /** Returns a copy with a different {@link #flushInterval()}. */
     public CrdtSettings withFlushInterval(Duration interval) {
         return new CrdtSettings(interval, retransmitAfter, digestInterval, bufferBytes, maxClockDrift, hideAfter);

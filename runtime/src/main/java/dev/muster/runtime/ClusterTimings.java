@@ -49,6 +49,15 @@ public record ClusterTimings(
                 Duration.ofMillis(200), Duration.ofMillis(500), Duration.ofSeconds(3), Duration.ofSeconds(5));
     }
 
+    /**
+     * Returns the timings for nodes on a wide-area network: gossip every 500 ms, a heartbeat every second, an
+     * acceptable pause of 10 s and a seed timeout of 10 s.
+     */
+    public static ClusterTimings wan() {
+        return new ClusterTimings(
+                Duration.ofMillis(500), Duration.ofSeconds(1), Duration.ofSeconds(10), Duration.ofSeconds(10));
+    }
+
     private static void requirePositive(String name, Duration value) {
         if (value.isZero() || value.isNegative()) {
             throw new IllegalArgumentException(name + " must be positive, was " + value);

@@ -571,8 +571,8 @@ public final class Node implements AutoCloseable {
 
         /**
          * Selects the timings of failure detection, downing and replication. The default is {@link Profile#LOCAL}; use
-         * {@link Profile#LAN} for nodes on several machines. All nodes of a cluster must use the same profile. Also set
-         * by {@code muster.profile}.
+         * {@link Profile#LAN} for nodes on several machines, or {@link Profile#WAN} if they are far apart. All nodes of
+         * a cluster must use the same profile. Also set by {@code muster.profile}.
          */
         public Builder profile(Profile profile) {
             return set("muster.profile", profile.name());
@@ -928,7 +928,7 @@ public final class Node implements AutoCloseable {
 
         /**
          * Sets how long the node tries to join or form a cluster before its start fails, 1 second to 10 minutes. The
-         * default is 60 seconds; also set by {@code muster.join-timeout}.
+         * default is 60 seconds, or 3 minutes with {@link Profile#WAN}; also set by {@code muster.join-timeout}.
          */
         public Builder joinTimeout(Duration timeout) {
             return set("muster.join-timeout", timeout);

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param clusterName {@code muster.cluster-name}: 1 to 64 letters, digits, dots, dashes or underscores; only nodes with
  *     the same name join each other. It has no default, and is passed to {@link Node#named(String)}.
  * @param network the node's cluster address, and how it finds and secures connections to other nodes
- * @param profile {@code muster.profile}: {@code local} or {@code lan}; default {@code local}
+ * @param profile {@code muster.profile}: {@code local}, {@code lan} or {@code wan}; default {@code local}
  * @param storage where entities store their events and states
  * @param web the settings of the built-in web server
  * @param roles {@code muster.roles}: labels that other members can see; default none. The roles that encode a weight or
@@ -76,7 +76,8 @@ public record NodeSettings(
      * @param seeds {@code muster.seeds}: the nodes to join through or form a cluster with, each as {@code host:port};
      *     default none. With no seeds, or only itself, the node forms a cluster of its own.
      * @param discovery the source of contact points, and how many are needed to form a cluster
-     * @param joinTimeout {@code muster.join-timeout}: how long the node tries to join; 1 s to 10 min, default 60 s
+     * @param joinTimeout {@code muster.join-timeout}: how long the node tries to join; 1 s to 10 min, default 60 s,
+     *     or 180 s with {@link Profile#WAN}
      * @param tls the files for mutual TLS ({@code muster.tls}), or null if TLS is off
      * @param isInsecure {@code muster.insecure}: whether unencrypted cluster traffic is allowed beyond loopback;
      *     default false

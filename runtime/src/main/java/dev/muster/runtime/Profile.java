@@ -12,13 +12,20 @@ public enum Profile {
      */
     LOCAL,
     /** For nodes on a local network. It tolerates longer pauses and more packet loss than {@link #LOCAL}. */
-    LAN;
+    LAN,
+    /**
+     * For nodes in several zones or sites that are tens of milliseconds apart. It tolerates longer interruptions than
+     * {@link #LAN}, and takes about half a minute to replace an unresponsive member. It also raises the default of
+     * {@code muster.join-timeout} to three minutes, because forming a cluster takes longer.
+     */
+    WAN;
 
     /** Returns this profile's timings for Pekko's membership protocol. */
     public ClusterTimings timings() {
         return switch (this) {
             case LOCAL -> ClusterTimings.local();
             case LAN -> ClusterTimings.lan();
+            case WAN -> ClusterTimings.wan();
         };
     }
 }

@@ -4,8 +4,8 @@ import java.time.Duration;
 
 /**
  * The source of contact points, the quorum and the timeouts for forming a cluster. Use the same settings on every node.
- * Start from one of the presets {@link #local}, {@link #lan} and {@link #wan}; a Muster {@code Node} chooses between
- * the first two with {@code muster.profile}.
+ * Start from one of the presets {@link #local}, {@link #lan} and {@link #wan}; a Muster {@code Node} chooses among
+ * them with {@code muster.profile}.
  *
  * @param source the source of contact points, set by {@code muster.seeds} or {@code muster.discovery}. A list must be
  *     identical on every node that appears in it, because when all listed nodes are present they form a cluster without

@@ -111,14 +111,18 @@ public final class SettingsReader {
         return normalizeValues(merged);
     }
 
-    /** Returns the defaults, in which the profiles of failure detection and downing follow {@code muster.profile}. */
+    /** Returns the defaults, in which failure detection, downing and the join timeout follow {@code muster.profile}. */
     private Config defaultsFor(Config configured) {
         String profile = SettingParser.trimAndUnquote(
                 configured.withFallback(reference).resolve().getString("muster.profile"));
         ConfigValue profileValue = ConfigValueFactory.fromAnyRef(profile.toLowerCase(Locale.ROOT), "muster.profile");
-        return reference
+        Config defaults = reference
                 .withValue("muster.swim.profile", profileValue)
                 .withValue("muster.downing.profile", profileValue);
+        // Under wan, a new node may wait 30 s before it votes, and a failed attempt binds its voters for another 40 s.
+        return profile.equalsIgnoreCase(Profile.WAN.name())
+                ? defaults.withValue("muster.join-timeout", ConfigValueFactory.fromAnyRef("180s", "muster.profile"))
+                : defaults;
     }
 
     /**

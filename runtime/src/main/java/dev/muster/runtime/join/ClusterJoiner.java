@@ -173,6 +173,7 @@ public final class ClusterJoiner {
         FormationSettings profileDefaults = switch (settings.profile()) {
             case LOCAL -> FormationSettings.local(source, initialNodes);
             case LAN -> FormationSettings.lan(source, initialNodes);
+            case WAN -> FormationSettings.wan(source, initialNodes);
         };
         return profileDefaults.withDiscoveryInterval(discovery.interval());
     }

@@ -12,7 +12,6 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.provider.ServedStore;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeSettings;
-import dev.muster.runtime.Profile;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.api.ApiDefinition;
 import dev.muster.runtime.consumer.Consumers;
@@ -267,8 +266,11 @@ public final class NodeStartup {
 
     private static Crdts startReplication(
             StartupPlan plan, ActorSystem<?> system, Membership membership, NodeLease lease) {
-        CrdtSettings crdtSettings =
-                plan.settings().profile() == Profile.LOCAL ? CrdtSettings.local() : CrdtSettings.lan();
+        CrdtSettings crdtSettings = switch (plan.settings().profile()) {
+            case LOCAL -> CrdtSettings.local();
+            case LAN -> CrdtSettings.lan();
+            case WAN -> CrdtSettings.wan();
+        };
         return plan.hasDurableKeys()
                 ? Crdts.start(
                         system,

@@ -48,6 +48,33 @@ class NodeConfigTest {
     }
 
     @Test
+    void the_wan_profile_sets_its_own_pekko_timings() {
+        Config config = configOf("muster.profile = wan", "");
+
+        assertThat(config.getDuration("pekko.cluster.failure-detector.acceptable-heartbeat-pause"))
+                .isEqualTo(Duration.ofSeconds(10));
+        assertThat(config.getDuration("pekko.cluster.gossip-interval")).isEqualTo(Duration.ofMillis(500));
+    }
+
+    @Test
+    void the_wan_profile_raises_only_the_default_of_the_join_timeout() {
+        Config byDefault = configOf("", "", Map.of("MUSTER_PROFILE", "WAN"));
+        Config explicit = configOf("muster.profile = wan", "", Map.of("MUSTER_JOIN_TIMEOUT", "60s"));
+
+        assertThat(byDefault.getDuration("muster.join-timeout")).isEqualTo(Duration.ofMinutes(3));
+        assertThat(explicit.getDuration("muster.join-timeout")).isEqualTo(Duration.ofMinutes(1));
+    }
+
+    @Test
+    void the_wan_profile_is_compatible_with_a_node_that_selects_the_wan_presets_separately() {
+        Config whole = configOf("muster.profile = wan", "");
+        Config presets = configOf("muster.profile = lan", "muster { swim.profile = wan, downing.profile = wan }");
+
+        assertThat(whole.getConfig("muster.downing")).isEqualTo(presets.getConfig("muster.downing"));
+        assertThat(whole.getConfig("muster.swim")).isEqualTo(presets.getConfig("muster.swim"));
+    }
+
+    @Test
     void configured_loggers_replace_the_filter_for_pekko_messages() {
         assertThat(configOf("", "").getStringList("pekko.loggers")).containsExactly(PekkoLog.class.getName());
 
@@ -74,7 +101,7 @@ class NodeConfigTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"local", "lan"})
+    @ValueSource(strings = {"local", "lan", "wan"})
     void the_profile_applies_to_both_failure_detection_and_downing(String profile) {
         Config config = configOf("muster.profile = " + profile, "");
 

@@ -170,7 +170,7 @@ class SettingsReaderTest {
                 "muster.roles = [muster-zone-a] | muster.roles must not contain a weight or a zone "
                         + "(set muster.weight or muster.zone instead), was 'muster-zone-a'",
                 "muster.join-timeout = 10 ms | muster.join-timeout must be between 1 s and 10 min, was 10 ms",
-                "muster.profile = wan | muster.profile must be local or lan, was wan",
+                "muster.profile = moon | muster.profile must be local, lan or wan, was moon",
                 "muster.store = oracle | muster.store must be sqlite, cassandra or postgresql, was oracle",
                 "muster.seeds = [localhost] | muster.seeds must be host:port with a port between 1 and 65535, was 'localhost'",
                 "muster.seeds = [\"a:0\"] | muster.seeds must be host:port with a port between 1 and 65535, was 'a:0'",

@@ -77,7 +77,7 @@ final class CompletionMetadata {
             "The path, such as /api, under which the application's web server serves the node's HTTP API.");
 
     private static final Map<String, List<String>> VALUE_HINTS = new TreeMap<>(Map.of(
-            "muster.profile", List.of("local", "lan"),
+            "muster.profile", List.of("local", "lan", "wan"),
             "muster.store", List.of("sqlite", "postgresql", "cassandra"),
             "muster.discovery.method", List.of("seeds", "dns", "file")));
 
