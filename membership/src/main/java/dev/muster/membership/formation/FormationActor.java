@@ -199,7 +199,10 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         while (cause != null && cause.getCause() != null && !(cause instanceof IOException)) {
             cause = cause.getCause();
         }
-        return cause == null ? "no answer" : String.valueOf(cause.getMessage());
+        if (cause == null) {
+            return "no answer";
+        }
+        return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
     }
 
     private Behavior<Command> onLookupSucceeded(ContactPointDiscovery.LookupResult result) {
