@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -62,7 +63,7 @@ final class RebalancerSimulation {
     }
 
     private void allocate(Collection<ShardId> shards) {
-        SortedSet<ShardId> unallocated = new TreeSet<>(shards);
+        NavigableSet<ShardId> unallocated = new TreeSet<>(shards);
         hosted.values().forEach(unallocated::removeAll);
         rebalancer.plannedHosts(List.copyOf(peers.values())).forEach((shard, address) -> {
             if (unallocated.remove(shard)) {
