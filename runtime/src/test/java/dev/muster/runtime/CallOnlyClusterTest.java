@@ -291,14 +291,15 @@ class CallOnlyClusterTest {
     }
 
     @Test
-    void a_host_stops_when_the_callers_that_form_the_majority_crash() {
+    void a_host_continues_when_the_callers_that_form_the_majority_crash() {
         Node host = start(host());
         Node first = start(caller(host));
         Node second = start(caller(host));
 
         crash(first, second);
 
-        awaitTrue(() -> host.system().whenTerminated().isCompleted());
+        awaitTrue(() -> host.membership().members().size() == 1);
+        assertThat(host.entity(Tally.class, "t").await(new Tally.Add(1))).isEqualTo(1);
     }
 
     @Test

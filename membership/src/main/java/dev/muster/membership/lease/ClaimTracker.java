@@ -21,6 +21,8 @@ final class ClaimTracker {
     private final SortedMap<NodeId, Long> latestVoteNumbers = new TreeMap<>();
     /** For each voter, the members that it reports as fenced by some other node. */
     private final SortedMap<NodeId, SortedSet<NodeId>> fencedByVoter = new TreeMap<>();
+    /** For each voter, the members that it has proven dead while it held a lease. */
+    private final SortedMap<NodeId, List<NodeId>> outlivedByVoter = new TreeMap<>();
 
     /**
      * A claim, the number of the first renewal that carried it, and for each accepting voter the time at which its last
@@ -71,6 +73,11 @@ final class ClaimTracker {
             return;
         }
         latestVoteNumbers.put(from, vote.number());
+        if (vote.outlived().isEmpty()) {
+            outlivedByVoter.remove(from);
+        } else {
+            outlivedByVoter.put(from, vote.outlived());
+        }
         claims.values().forEach(claim -> {
             if (vote.number() >= claim.firstRenewalNumber()) {
                 claim.grantExpiryNanos().remove(from);
@@ -114,6 +121,11 @@ final class ClaimTracker {
         return accepting;
     }
 
+    /** Returns whether the latest vote of {@code voter} reports that it has outlived all of {@code members}. */
+    boolean hasOutlived(NodeId voter, Collection<NodeId> members) {
+        return new TreeSet<>(outlivedByVoter.getOrDefault(voter, List.of())).containsAll(members);
+    }
+
     /** Returns the members that any of {@code voters} reports as fenced by another node. */
     SortedSet<NodeId> membersFencedByOthers(Collection<NodeId> voters) {
         SortedSet<NodeId> fenced = new TreeSet<>();
@@ -127,6 +139,7 @@ final class ClaimTracker {
 
     void retainMembers(Collection<NodeId> members) {
         fencedByVoter.keySet().retainAll(members);
+        outlivedByVoter.keySet().retainAll(members);
         claims.keySet().retainAll(members);
         latestVoteNumbers.keySet().retainAll(members);
     }

@@ -14,9 +14,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Keeps the cluster record in the store up to date with the membership, and breaks a tie between two halves of the
- * voters by evicting the other half from the record. It has at most one store request in flight, and sends none until
- * it has received a first record. Not thread safe.
+ * Keeps the cluster record in the store up to date with the membership. It also evicts members from the record, to
+ * break a tie between two halves of the voters or to continue after the death of a majority. It has at most one store
+ * request in flight, and sends none until it has received a first record. Not thread safe.
  */
 final class ClusterRecordUpdater {
     /** A node without a lease may have been evicted, so it reads the record once per this many renewal intervals. */
@@ -112,14 +112,17 @@ final class ClusterRecordUpdater {
     }
 
     /**
-     * Asks the store to evict the claimed members if the survivors are half of the voters, and therefore not a quorum
-     * without the eviction.
+     * Asks the store to evict the claimed members if the survivors are not a quorum without the eviction. The survivors
+     * must be half of the voters, or must all have outlived the other members.
+     *
+     * @param outlived the members that this node has proven dead while it held a lease
      */
-    void evictClaimedMembersIfTied(
+    void evictClaimedMembersIfNoQuorum(
             long nowNanos,
             Census census,
             ClaimTracker claimTracker,
             DowningDecisions decisions,
+            SortedSet<NodeId> outlived,
             List<DowningOutput> outputs) {
         SortedSet<NodeId> others = new TreeSet<>(claimTracker.claims().keySet());
         if (others.isEmpty()
@@ -130,14 +133,27 @@ final class ClusterRecordUpdater {
             return;
         }
         SortedSet<NodeId> survivors = Split.without(census.present(), others);
+        if (!decisions.needsEviction(survivors)) {
+            return;
+        }
         SortedSet<NodeId> agreeingVoters = claimTracker.votersAcceptingAllClaims(survivors);
         agreeingVoters.add(self);
         boolean mayBreakTies = areAllRecordAware(census.present()) || strategy.holds(census, survivors);
-        if (mayBreakTies && decisions.needsStoreTieBreak(survivors)) {
-            recordedVoters.computeEvictionRecord(others, agreeingVoters, census).ifPresent(next -> {
-                evicted.addAll(others);
-                requestWrite(nowNanos, next, outputs);
-            });
+        Optional<ClusterRecord> next =
+                mayBreakTies ? recordedVoters.computeEvictionRecord(others, agreeingVoters, census) : Optional.empty();
+        if (next.isEmpty() && areAllRecordAware(survivors)) {
+            SortedSet<NodeId> lost = new TreeSet<>(others);
+            lost.addAll(census.down());
+            next = recordedVoters.computeSurvivorRecord(
+                    lost,
+                    voter -> voter.equals(self)
+                            ? outlived.containsAll(lost)
+                            : agreeingVoters.contains(voter) && claimTracker.hasOutlived(voter, lost),
+                    census);
+        }
+        if (next.isPresent()) {
+            evicted.addAll(others);
+            requestWrite(nowNanos, next.get(), outputs);
         }
     }
 

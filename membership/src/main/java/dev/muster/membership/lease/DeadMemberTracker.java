@@ -34,6 +34,7 @@ public final class DeadMemberTracker {
     private final SortedSet<NodeId> reportedExited = new TreeSet<>();
     private final SortedSet<NodeId> seenBySwim = new TreeSet<>();
     private final SortedSet<NodeId> restarted = new TreeSet<>();
+    private final SortedSet<NodeId> outlived = new TreeSet<>();
     private final SortedMap<NodeId, Long> connectionClosedNanos = new TreeMap<>();
 
     private record ProbeResult(long completedNanos, PortStatus portStatus) {}
@@ -118,6 +119,12 @@ public final class DeadMemberTracker {
 
     /** Returns the members that are proven dead and have not been downed yet. */
     SortedSet<NodeId> findDeadMembers(Census census) {
+        SortedSet<NodeId> dead = findDeadNodes();
+        dead.removeIf(node -> !census.isIn(node));
+        return dead;
+    }
+
+    private SortedSet<NodeId> findDeadNodes() {
         SortedSet<NodeId> dead = new TreeSet<>(reportedExited);
         dead.addAll(restarted);
         lastProbes.forEach((node, lastProbe) -> {
@@ -125,8 +132,28 @@ public final class DeadMemberTracker {
                 dead.add(node);
             }
         });
-        dead.removeIf(node -> !census.isIn(node));
         return dead;
+    }
+
+    /** Updates {@link #outlived()}. A member stays in that set after the lease expires, for as long as it is dead. */
+    void updateOutlived(boolean hasLease) {
+        outlived.removeIf(node -> !isDead(node));
+        if (hasLease) {
+            outlived.addAll(findDeadNodes());
+        }
+    }
+
+    /**
+     * Returns the members that were proven dead at a time when this node held a lease. A fenced node holds no lease, so
+     * these members did not fence this node before they died.
+     */
+    SortedSet<NodeId> outlived() {
+        return outlived;
+    }
+
+    /** Empties {@link #outlived()}, because the lease on which it was based may have expired unnoticed. */
+    void forgetOutlived() {
+        outlived.clear();
     }
 
     void retainMembers(Collection<NodeId> members) {
@@ -135,6 +162,7 @@ public final class DeadMemberTracker {
         reportedExited.retainAll(members);
         seenBySwim.retainAll(members);
         restarted.retainAll(members);
+        outlived.retainAll(members);
         connectionClosedNanos.keySet().retainAll(members);
     }
 

@@ -61,6 +61,10 @@ public final class DowningCodec {
                     .forEach(remainingLease ->
                             frame.writeNode(remainingLease.node()).writeVarint(remainingLease.remainingNanos()));
             frame.writeVarint(vote.recordRevision());
+            if (!vote.outlived().isEmpty()) {
+                frame.writeVarint(vote.outlived().size());
+                vote.outlived().forEach(frame::writeNode);
+            }
         } else if (packet.message() instanceof LeaseMessage.RecordUpdate update) {
             ClusterRecord record = update.record();
             frame.writeVarint(RECORD_UPDATE).writeVarint(record.revision()).writeFixed64(record.clusterId());
@@ -109,7 +113,7 @@ public final class DowningCodec {
         return new LeaseMessage.Renew(number, claims, readRecordRevision(frame));
     }
 
-    /** Reads the optional last field, which releases without record support do not send. */
+    /** Reads the optional revision, which releases without record support do not send. */
     private static long readRecordRevision(FrameReader frame) {
         return frame.remaining() == 0 ? LeaseMessage.RECORD_UNSUPPORTED : frame.readVarintAtMost(Long.MAX_VALUE);
     }
@@ -128,6 +132,10 @@ public final class DowningCodec {
                 LeaseMessage.MAX_NODES,
                 MIN_ENTRY_BYTES,
                 entry -> new RemainingLease(entry.readNode(), entry.readVarintAtMost(RemainingLease.MAX_NANOS)));
-        return new LeaseMessage.Vote(number, grant, remainingLeases, readRecordRevision(frame));
+        long recordRevision = readRecordRevision(frame);
+        List<NodeId> outlived = frame.remaining() == 0
+                ? List.of()
+                : frame.readList(LeaseMessage.MAX_NODES, MIN_ENTRY_BYTES - 1, FrameReader::readNode);
+        return new LeaseMessage.Vote(number, grant, remainingLeases, recordRevision, outlived);
     }
 }

@@ -104,6 +104,15 @@ final class DowningDecisions {
                                 || inheritedVictims.contains(node))));
     }
 
+    /**
+     * Withdraws pending decisions about members that may be alive, because the cluster record has changed. Such a
+     * decision can rest on the votes of evicted members, and the remaining voters can grant its victim a lease without
+     * them.
+     */
+    void onRecordChanged() {
+        pending.removeIf(decision -> decision.ground() == Decision.Ground.SPLIT);
+    }
+
     /** Downs the victims of every pending decision that a quorum has acknowledged. */
     void executeAcknowledgedDecisions(long nowNanos, List<DowningOutput> outputs) {
         List<Decision> acknowledged = pending.stream()
@@ -182,7 +191,7 @@ final class DowningDecisions {
      * members. They must not ask if one of them has been declared fenced. That member is about to be downed, and could
      * obtain a new lease from survivors that have not seen the decision.
      */
-    boolean needsStoreTieBreak(SortedSet<NodeId> survivors) {
+    boolean needsEviction(SortedSet<NodeId> survivors) {
         SortedSet<NodeId> fenced = claimTracker.membersFencedByOthers(survivors);
         fenced.addAll(grantor.fencedMembers());
         return Collections.disjoint(survivors, fenced) && !holder.isQuorum(survivors);

@@ -26,6 +26,14 @@ public enum DowningRule {
     RECORDED_VOTERS,
     /** Half of the voters continue on their own only after they have evicted the other half from the cluster record. */
     STORE_BREAKS_TIES,
+    /** A minority of the voters continues if it evicts the others from the cluster record because they are all dead. */
+    SURVIVORS_CONTINUE,
+    /** A minority evicts only members that every surviving voter has proven dead. */
+    EVERY_SURVIVOR_CONFIRMS,
+    /** A survivor's proof of a death counts only if the survivor held a lease after that death. */
+    LEASE_OUTLIVES_THE_DEAD,
+    /** A minority continues only if it is large enough to include a replica of every shard allocation. */
+    ALLOCATIONS_SURVIVE,
     /** An unreachable member is downed only after its lease has expired. */
     LEASE_BEFORE_REMOVAL,
     /** Only a refused connection proves that a process has exited; a timeout does not. */

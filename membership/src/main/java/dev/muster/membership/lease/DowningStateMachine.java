@@ -43,7 +43,8 @@ import java.util.TreeSet;
  * <p>{@link LeaseHolder} and {@link RenewalScheduler} obtain this node's lease, and {@link LeaseGrantor} votes on the
  * renewals of other nodes. {@link DowningCandidates} selects the members to claim, {@link ClaimTracker} collects the
  * votes on those claims, and {@link DowningDecisions} downs the members. {@link RecordedVoters} and
- * {@link ClusterRecordUpdater} handle the cluster record in the store, which breaks ties.
+ * {@link ClusterRecordUpdater} handle the cluster record in the store, which breaks ties and lets the survivors of a
+ * dead majority continue.
  *
  * <p>The safety argument is in docs/internals/split-brain.md. In short, both a lease and a claim need a quorum, any two
  * quorums share a voter, and that voter grants no lease after it has accepted the claim.
@@ -281,6 +282,7 @@ public final class DowningStateMachine {
      */
     public List<DowningOutput> onMachineSuspended(long nowNanos) {
         holder.dropLease(nowNanos);
+        deadMembers.forgetOutlived();
         renewals.requestImmediateRenewal();
         return advance(nowNanos, new ArrayList<>());
     }
@@ -335,6 +337,7 @@ public final class DowningStateMachine {
             return false;
         }
         grantor.onVotersChanged(nowNanos);
+        decisions.onRecordChanged();
         renewals.requestImmediateRenewal();
         judgement = Judgement.of(picture, recordUpdater.effectiveStrategy(picture.census()));
         SortedSet<NodeId> evicted = picture.census().staying();
@@ -364,13 +367,15 @@ public final class DowningStateMachine {
             if (holder.excludeDeadMembers(nowNanos, dead, picture.census())) {
                 grantor.onVotersChanged(nowNanos);
             }
+            trackOutlivedMembers(nowNanos, outputs);
             decisions.withdrawObsoleteDecisions(picture.census(), judgement);
             updateClaims(nowNanos);
             if (renewals.isDue(nowNanos)) {
                 sendRenewal(nowNanos, outputs);
             }
             renewals.sendDeferredIfNoQuorum(nowNanos, outputs);
-            recordUpdater.evictClaimedMembersIfTied(nowNanos, picture.census(), claimTracker, decisions, outputs);
+            recordUpdater.evictClaimedMembersIfNoQuorum(
+                    nowNanos, picture.census(), claimTracker, decisions, deadMembers.outlived(), outputs);
             if (recordedVoters.hasNoVotersLeft(picture.census())) {
                 holder.dropLease(nowNanos); // Another cluster may form as soon as the record has no voters.
             }
@@ -387,6 +392,30 @@ public final class DowningStateMachine {
             outputs.add(new DowningOutput.LeaseExpiryChanged(publishedExpiryNanos));
         }
         return outputs;
+    }
+
+    /**
+     * Collects the proof that a minority needs in order to continue, which is possible only while the lease lasts. The
+     * failure detector can take longer than that to suspect a member, so once a third of the lease has passed without a
+     * successful renewal, the members that have not voted are probed.
+     */
+    private void trackOutlivedMembers(long nowNanos, List<DowningOutput> outputs) {
+        if (!recordedVoters.hasRecord()) {
+            return;
+        }
+        boolean hasLease = holder.hasLease(nowNanos);
+        // Planted bug (simulation only): with the rule disabled, a node that the dead members had fenced can continue.
+        deadMembers.updateOutlived(hasLease || disabledRules.contains(DowningRule.LEASE_OUTLIVES_THE_DEAD));
+        if (hasLease && holder.expiryNanos() - nowNanos < settings.lease().toNanos() * 2 / 3) {
+            SortedSet<NodeId> silent =
+                    holder.membersWithoutGrant(picture.census().present());
+            silent.addAll(picture.census().down());
+            for (NodeId node : silent) {
+                if (!node.equals(self) && deadMembers.startProbeIfDue(nowNanos, node)) {
+                    outputs.add(new DowningOutput.ProbePort(node));
+                }
+            }
+        }
     }
 
     /**

@@ -154,6 +154,11 @@ final class LeaseGrantor {
         if (!isDenied) {
             lastGrantNanos.put(from, nowNanos);
         }
+        List<NodeId> outlived = isDenied || renewal.claims().isEmpty()
+                ? List.of()
+                : deadMembers.outlived().stream()
+                        .limit(LeaseMessage.MAX_NODES - remainingLeases.size())
+                        .toList();
         LeaseMessage.Grant grant = isDenied ? LeaseMessage.Grant.DENIED : LeaseMessage.Grant.GRANTED;
         outputs.add(new DowningOutput.Send(
                 from,
@@ -161,7 +166,8 @@ final class LeaseGrantor {
                         renewal.number(),
                         grant,
                         remainingLeases,
-                        recordedVoters.record().revision())));
+                        recordedVoters.record().revision(),
+                        outlived)));
     }
 
     /**

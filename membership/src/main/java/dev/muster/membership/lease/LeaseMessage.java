@@ -50,9 +50,17 @@ public sealed interface LeaseMessage {
      *     has declared fenced
      * @param recordRevision the voter's record revision, as in {@link Renew}. The grant counts only if the receiver's
      *     record is at least as new
+     * @param outlived the members that the voter has proven dead while it held a lease. Empty unless the renewal has
+     *     claims and the lease is granted, and always empty from a release in which a minority cannot continue
      */
-    record Vote(long number, Grant grant, List<RemainingLease> remainingLeases, long recordRevision)
+    record Vote(
+            long number, Grant grant, List<RemainingLease> remainingLeases, long recordRevision, List<NodeId> outlived)
             implements LeaseMessage {
+        /** Creates a vote from a node that has outlived no member. */
+        public Vote(long number, Grant grant, List<RemainingLease> remainingLeases, long recordRevision) {
+            this(number, grant, remainingLeases, recordRevision, List.of());
+        }
+
         /** Creates a vote from a node that has no cluster record. */
         Vote(long number, Grant grant, List<RemainingLease> remainingLeases) {
             this(number, grant, remainingLeases, 0);
@@ -61,7 +69,9 @@ public sealed interface LeaseMessage {
         public Vote {
             requireNumber(number);
             requireBounded("remaining leases", remainingLeases.size());
+            requireBounded("outlived members", outlived.size());
             remainingLeases = List.copyOf(remainingLeases);
+            outlived = List.copyOf(outlived);
         }
     }
 

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,9 +21,16 @@ import org.jspecify.annotations.Nullable;
  * Any two quorums therefore share a voter, however stale a node's copy of the record is.
  *
  * <p>Exactly half of the voters may evict the other half from the record, once every voter in the first half has agreed
- * to grant the others no more leases. The write is a compare-and-set, so only one half can succeed. Not thread safe.
+ * to grant the others no more leases. The write is a compare-and-set, so only one half can succeed. Fewer than half
+ * may evict the others only if those are all dead (ADR 49). Not thread safe.
  */
 final class RecordedVoters {
+    /**
+     * The number of members beyond a majority to which Pekko's shard coordinator writes each allocation. This is the
+     * default of {@code pekko.cluster.sharding.coordinator-state.write-majority-plus}.
+     */
+    private static final int EXTRA_ALLOCATION_REPLICAS = 3;
+
     private final NodeId self;
     private final Set<DowningRule> disabledRules;
     private final SortedSet<NodeId> potentialVoters = new TreeSet<>();
@@ -176,8 +184,48 @@ final class RecordedVoters {
                 || 2 * survivors.size() < members.size()) {
             return Optional.empty();
         }
+        return Optional.of(createEvictionRecord(survivors, evicted));
+    }
+
+    /**
+     * Returns a record from which the members in {@code dead} are removed, even if they are the majority. The result is
+     * empty unless every other voter has outlived them, which shows that they did not fence it before they died.
+     *
+     * @param hasOutlived tests whether a voter has proven all of {@code dead} dead while it held a lease
+     */
+    Optional<ClusterRecord> computeSurvivorRecord(
+            SortedSet<NodeId> dead, Predicate<NodeId> hasOutlived, Census census) {
+        SortedSet<NodeId> survivors = Split.without(Split.among(record.voters(), census.possible()), dead);
+        // Planted bug (simulation only): with the rule disabled, a minority never continues.
+        if (!survivors.contains(self)
+                || !census.hasBeenUp(self)
+                || formerMembers.containsAll(dead)
+                || disabledRules.contains(DowningRule.SURVIVORS_CONTINUE)) {
+            return Optional.empty();
+        }
+        // Planted bug (simulation only): with the rule disabled, this node's own proof is enough.
+        boolean isConfirmed = disabledRules.contains(DowningRule.EVERY_SURVIVOR_CONFIRMS)
+                ? hasOutlived.test(self)
+                : survivors.stream().allMatch(hasOutlived);
+        return isConfirmed && includesAllocationReplica(survivors, census)
+                ? Optional.of(createEvictionRecord(survivors, dead))
+                : Optional.empty();
+    }
+
+    /**
+     * Returns whether every write of a shard coordinator has reached one of {@code survivors}. Otherwise, the next
+     * coordinator could allocate a shard that a survivor is already hosting.
+     */
+    private boolean includesAllocationReplica(SortedSet<NodeId> survivors, Census census) {
+        int members = census.possible().size();
+        int replicas = members / 2 + 1 + EXTRA_ALLOCATION_REPLICAS;
+        // Planted bug (simulation only): with the rule disabled, any number of survivors is enough.
+        return survivors.size() + replicas > members || disabledRules.contains(DowningRule.ALLOCATIONS_SURVIVE);
+    }
+
+    private ClusterRecord createEvictionRecord(SortedSet<NodeId> survivors, SortedSet<NodeId> evicted) {
         List<NodeId> nextFormerMembers = new ArrayList<>(record.out());
         evicted.stream().filter(node -> !formerMembers.contains(node)).forEach(nextFormerMembers::add);
-        return Optional.of(record.next(record.clusterId(), survivors, nextFormerMembers));
+        return record.next(record.clusterId(), survivors, nextFormerMembers);
     }
 }

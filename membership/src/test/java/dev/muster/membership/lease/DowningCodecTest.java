@@ -105,6 +105,7 @@ class DowningCodecTest {
                 new LeaseMessage.Renew(1, List.of()),
                 new LeaseMessage.Renew(Long.MAX_VALUE, claims),
                 new LeaseMessage.Vote(1, LeaseMessage.Grant.DENIED, List.of()),
+                new LeaseMessage.Vote(3, LeaseMessage.Grant.GRANTED, List.of(), 4, List.of(OTHER, FROM)),
                 new LeaseMessage.Vote(
                         2,
                         LeaseMessage.Grant.GRANTED,

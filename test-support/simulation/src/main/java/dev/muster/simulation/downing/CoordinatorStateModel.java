@@ -4,19 +4,27 @@ import java.util.Arrays;
 
 /**
  * A model of the shard allocation that Pekko's coordinators store. All coordinators share this one instance, as if
- * every write reached a majority. Each coordinator still uses its own node's gossip to decide whether a shard may be
- * reassigned.
+ * every write reached every member, unless a run calls {@link #enablePartialReplication()}. Each coordinator uses its
+ * own node's gossip to decide whether a shard may be reassigned.
  */
 final class CoordinatorStateModel {
     static final int UNASSIGNED = -1;
 
+    /** Pekko's {@code write-majority-plus}. */
+    private static final int EXTRA_REPLICAS = 3;
+
     private final int[] homes;
     private final long[] epochs;
     private final long[] hosts;
+    /** For each shard, the members that have no replica of its assignment. */
+    private final long[] missedBy;
+
+    private boolean isReplicationPartial;
     private int assignmentCount;
 
     CoordinatorStateModel(int count) {
         hosts = new long[count];
+        missedBy = new long[count];
         homes = new int[count];
         epochs = new long[count];
         Arrays.fill(homes, UNASSIGNED);
@@ -41,7 +49,37 @@ final class CoordinatorStateModel {
     void assign(int shard, int home) {
         homes[shard] = home;
         epochs[shard]++;
+        missedBy[shard] = 0;
         assignmentCount++;
+    }
+
+    /**
+     * Limits writes to a majority of the members plus three, as in Pekko. This models the worst case, in which a
+     * shard's home is the first member to be left out and gossip never fills the gap.
+     */
+    void enablePartialReplication() {
+        isReplicationPartial = true;
+    }
+
+    /** Records which of {@code members} have a replica of the shard's assignment. */
+    void replicate(int shard, int coordinator, long members) {
+        if (!isReplicationPartial) {
+            return;
+        }
+        int memberCount = Long.bitCount(members);
+        long candidates = members & ~BitMasks.of(coordinator);
+        missedBy[shard] = 0;
+        for (int missed = memberCount - (memberCount / 2 + 1 + EXTRA_REPLICAS); missed > 0; missed--) {
+            boolean isHomeCandidate = homes[shard] != UNASSIGNED && BitMasks.contains(candidates, homes[shard]);
+            long next = isHomeCandidate ? BitMasks.of(homes[shard]) : Long.highestOneBit(candidates);
+            missedBy[shard] |= next;
+            candidates &= ~next;
+        }
+    }
+
+    /** Returns whether none of {@code members} has a replica of the shard's assignment. */
+    boolean isAssignmentLost(int shard, long members) {
+        return (members & ~missedBy[shard]) == 0;
     }
 
     /**

@@ -46,6 +46,8 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     private final SplittableRandom random;
     private final @Nullable SimulatedDowningNode[] nodes;
     private final int[] startCounts;
+    private long fencedNodes;
+    private boolean hasFencedNodeResumed;
 
     /** Creates a formed cluster that uses the cheap {@link TimeoutDetector} for failure detection. */
     DowningWorld(long seed, DowningRunPlan plan, Set<DowningRule> disabledRules) {
@@ -345,6 +347,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         if (node.hostedShardsMask() != 0 && !node.hasLease()) {
             coverage.increment("refused-to-act");
         }
+        hasFencedNodeResumed |= BitMasks.contains(fencedNodes, node.nodeIndex) && node.hasLease();
         checkSingleShardOwner(node);
     }
 
@@ -372,6 +375,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     }
 
     void checkFencedNodeHasNoLease(SimulatedDowningNode decider, int victim) {
+        fencedNodes |= BitMasks.of(victim);
         SimulatedDowningNode node = nodes[nodeTable.addressOf(victim)];
         if (node != null && node.nodeIndex == victim && node.hasLease()) {
             throw new DowningViolationException("node " + victim + " was fenced by node " + decider.nodeIndex
@@ -395,6 +399,11 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
             throw new DowningViolationException("node " + decider.nodeIndex + " lists the victims as "
                     + decision.victims() + " instead of in sorted order " + ordered);
         }
+    }
+
+    /** Returns whether a node has held a lease after it was fenced. */
+    boolean hasFencedNodeResumed() {
+        return hasFencedNodeResumed;
     }
 
     void checkNotSelfRemoved(SimulatedDowningNode observer, long removedNodes) {

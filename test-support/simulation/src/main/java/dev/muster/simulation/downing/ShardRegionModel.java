@@ -77,6 +77,10 @@ final class ShardRegionModel {
         for (int shard = 0; shard < shards.shardCount(); shard++) {
             shards.reassignToHostingMemberIfOrphaned(shard, gossip.members());
             int home = shards.assignedNodeIndex(shard);
+            if (shards.isAssignmentLost(shard, gossip.members()) && gossip.isMember(home)) {
+                throw new DowningWorld.DowningViolationException("no member has a replica of the assignment of shard "
+                        + shard + " to node " + home + ", so the coordinator can assign it twice");
+            }
             boolean needsHost =
                     home == CoordinatorStateModel.UNASSIGNED || (!gossip.isMember(home) && haveUnfencedLeasesExpired);
             if (needsHost) {
@@ -86,6 +90,7 @@ final class ShardRegionModel {
             } else if (gossip.isMember(home)) {
                 sender.accept(new PekkoMessage.HostShard(shard, shards.assignmentEpoch(shard)), home);
             }
+            shards.replicate(shard, self, gossip.memberMaskIn(Phase.UP, Phase.LEAVING));
         }
     }
 

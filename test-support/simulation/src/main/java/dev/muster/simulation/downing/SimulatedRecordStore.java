@@ -22,6 +22,7 @@ final class SimulatedRecordStore {
     private final SplittableRandom random;
     private final List<StoreOutage> outages = new ArrayList<>();
     private ClusterRecord currentRecord = ClusterRecord.NONE;
+    private boolean isReliable;
 
     /** A period in which the store is unreachable from the addresses in the bit mask. */
     private record StoreOutage(long fromNanos, long untilNanos, long addresses) {}
@@ -35,6 +36,17 @@ final class SimulatedRecordStore {
             long addresses = random.nextBoolean() ? -1 : random.nextLong();
             outages.add(new StoreOutage(fromNanos, fromNanos + random.nextLong(1 + chaosNanos - fromNanos), addresses));
         }
+    }
+
+    /** Replaces the random outages with one period in which no node reaches the store. */
+    void setOutage(long fromNanos, long untilNanos) {
+        outages.clear();
+        outages.add(new StoreOutage(fromNanos, untilNanos, -1));
+    }
+
+    /** Stops delaying requests and losing replies. */
+    void makeReliable() {
+        isReliable = true;
     }
 
     /** Reads the record, and later calls either {@code onReply} with it or {@code onTimeout}. */
@@ -56,7 +68,7 @@ final class SimulatedRecordStore {
             UnaryOperator<ClusterRecord> change,
             Consumer<ClusterRecord> onReply,
             Runnable onTimeout) {
-        int percentile = random.nextInt(100);
+        int percentile = isReliable ? 50 : random.nextInt(100);
         long requestDelayNanos = 1 + random.nextLong(percentile < 3 ? MAX_SLOW_REQUEST_NANOS : MAX_DELAY_NANOS);
         long replyDelayNanos = 1 + random.nextLong(MAX_DELAY_NANOS);
         boolean isReachable = isReachable(caller);

@@ -115,6 +115,10 @@ class DowningSimulationTest {
                 "FAILED_JOINERS_DO_NOT_COUNT",
                 "RECORDED_VOTERS",
                 "STORE_BREAKS_TIES",
+                "SURVIVORS_CONTINUE",
+                "EVERY_SURVIVOR_CONFIRMS",
+                "LEASE_OUTLIVES_THE_DEAD",
+                "ALLOCATIONS_SURVIVE",
                 "ASK_THE_REST",
                 "SMALL_CLUSTERS_ASK_ALL"
             })
