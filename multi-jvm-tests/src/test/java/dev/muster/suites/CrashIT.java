@@ -10,6 +10,7 @@ import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.Formation;
 import dev.muster.testkit.history.History;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -88,6 +89,38 @@ class CrashIT {
     @Tag("chaos")
     void three_of_five_nodes_take_over_from_two_that_crash_together(Cluster cluster, History history) {
         requireTakenOver(cluster, history, cluster.nodes("n1", "n3"));
+    }
+
+    @Test
+    @Tag("slow")
+    @ClusterTest(nodes = 3, entities = Ledger.class, setup = ActivationTracker.class)
+    void one_of_three_nodes_takes_over_within_ten_seconds_from_two_that_crash_together(
+            Cluster cluster, History history) {
+        cluster.awaitAllUp();
+        List<ClusterNode> survivor = cluster.nodes("n3");
+        try (Load load = Load.begin(history, cluster.nodes())) {
+            load.awaitAcknowledged(cluster, 200);
+
+            long killNanos = System.nanoTime();
+            cluster.nodes("n1", "n2").forEach(ClusterNode::kill);
+            load.use(survivor);
+            cluster.awaitUp(survivor, Cluster.PATIENCE);
+            load.awaitAcknowledged(cluster, 200);
+            Duration pause = Duration.ofNanos(System.nanoTime() - killNanos);
+
+            cluster.note("The survivor had acknowledged 200 requests " + pause.toMillis() + " ms after the kill");
+            assertThat(pause).isLessThan(Duration.ofSeconds(10));
+            cluster.recover();
+            load.use(cluster.nodes());
+            load.awaitAcknowledged(cluster, 200);
+        }
+        Audit.requireValid(cluster, survivor.get(0), history);
+    }
+
+    @Test
+    @Tag("chaos")
+    void two_of_five_nodes_take_over_from_three_that_crash_together(Cluster cluster, History history) {
+        requireTakenOver(cluster, history, cluster.nodes("n1", "n2", "n3"));
     }
 
     @Test
