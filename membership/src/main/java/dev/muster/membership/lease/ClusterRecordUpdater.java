@@ -141,7 +141,10 @@ final class ClusterRecordUpdater {
         boolean mayBreakTies = areAllRecordAware(census.present()) || strategy.holds(census, survivors);
         Optional<ClusterRecord> next =
                 mayBreakTies ? recordedVoters.computeEvictionRecord(others, agreeingVoters, census) : Optional.empty();
-        if (next.isEmpty() && areAllRecordAware(survivors)) {
+        // A tie-break leaves downed members counting against the survivors, and repeating it would change nothing.
+        boolean isTieBreakUseless =
+                next.isEmpty() || recordedVoters.formerMembers().containsAll(others);
+        if (isTieBreakUseless && areAllRecordAware(survivors)) {
             SortedSet<NodeId> lost = new TreeSet<>(others);
             lost.addAll(census.down());
             next = recordedVoters.computeSurvivorRecord(

@@ -26,7 +26,7 @@ class MajorityLossTest {
 
     @Tag("slow")
     @ParameterizedTest
-    @CsvSource({"3, 2", "5, 3", "5, 4", "9, 7"})
+    @CsvSource({"3, 2", "5, 3", "5, 4", "8, 7", "9, 7"})
     void the_survivors_continue_within_ten_seconds(int members, int killed) {
         assertThat(findViolation(20, seed -> new MajorityLossRun(seed, members, 0, NONE).killMembers(killed)))
                 .isEmpty();
