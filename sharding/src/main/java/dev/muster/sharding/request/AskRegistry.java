@@ -62,6 +62,10 @@ public final class AskRegistry implements Extension {
     private volatile boolean isTerminated;
 
     private final Map<Long, PendingAsk<?>> remoteAsks = new ConcurrentHashMap<>();
+
+    /** What to run for each scheduled task if the node stops, because Pekko's scheduler then drops its tasks. */
+    private final Map<Object, Runnable> abortActions = new ConcurrentHashMap<>();
+
     private final AtomicLong lastCorrelationId = new AtomicLong();
 
     private final long originNanos;
@@ -145,13 +149,32 @@ public final class AskRegistry implements Extension {
     }
 
     /**
-     * Runs {@code action} after a delay. If the scheduler has already shut down, runs {@code onTerminated} immediately
+     * Runs {@code action} after a delay. If the node stops first, or has already stopped, runs {@code onTerminated}
      * instead.
      */
     public void schedule(long delayNanos, Runnable action, Runnable onTerminated) {
+        Object task = new Object();
+        abortActions.put(task, onTerminated);
         try {
-            scheduler.scheduleOnce(Duration.ofNanos(delayNanos), action, executor);
+            scheduler.scheduleOnce(
+                    Duration.ofNanos(delayNanos),
+                    () -> {
+                        if (abortActions.remove(task) != null) {
+                            action.run();
+                        }
+                    },
+                    executor);
+            if (isTerminated) {
+                abort(task);
+            }
         } catch (IllegalStateException terminated) {
+            abort(task);
+        }
+    }
+
+    private void abort(Object task) {
+        Runnable onTerminated = abortActions.remove(task);
+        if (onTerminated != null) {
             onTerminated.run();
         }
     }
@@ -262,6 +285,7 @@ public final class AskRegistry implements Extension {
             longRunning = new ArrayList<>();
         }
         remaining.forEach(PendingAsk::expire);
+        abortActions.keySet().forEach(this::abort);
     }
 
     private static void expire(PendingAsk<?> ask, LongAdder counter) {

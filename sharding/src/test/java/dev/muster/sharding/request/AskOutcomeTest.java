@@ -110,6 +110,21 @@ class AskOutcomeTest {
     }
 
     @Test
+    void a_shutdown_ends_the_wait_for_a_retry() {
+        ActorSystem stopping = newSystem();
+        CompletableFuture<String> outcome = new CompletableFuture<>();
+        AskRegistry.of(stopping)
+                .schedule(
+                        Duration.ofHours(1).toNanos(),
+                        () -> outcome.complete("retried"),
+                        () -> outcome.complete("gave up"));
+
+        TestKit.shutdownActorSystem(stopping);
+
+        assertThat(outcome).succeedsWithin(Duration.ofSeconds(10)).isEqualTo("gave up");
+    }
+
+    @Test
     void a_request_is_not_resent_while_its_ask_expires_as_not_applied() {
         RecordingTarget target = new RecordingTarget();
         AtomicReference<PendingAsk<String>> expiring = new AtomicReference<>();
