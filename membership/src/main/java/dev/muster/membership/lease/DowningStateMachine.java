@@ -379,7 +379,11 @@ public final class DowningStateMachine {
             if (recordedVoters.hasNoVotersLeft(picture.census())) {
                 holder.dropLease(nowNanos); // Another cluster may form as soon as the record has no voters.
             }
-            recordUpdater.syncRecord(nowNanos, picture.census(), holder.hasLease(nowNanos), outputs);
+            // A node that is about to down itself must not write, because its view may lack a decision to down a
+            // member.
+            if (holder.hasLease(nowNanos) || holder.canRegainLease()) {
+                recordUpdater.syncRecord(nowNanos, picture.census(), holder.hasLease(nowNanos), outputs);
+            }
             decideReadyClaims(nowNanos, outputs);
             decisions.executeAcknowledgedDecisions(nowNanos, outputs);
             reportLeaseTransition(nowNanos, outputs);

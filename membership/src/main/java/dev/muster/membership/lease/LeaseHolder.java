@@ -173,6 +173,11 @@ final class LeaseHolder {
         return hasTimedOut ? Optional.of(ground) : Optional.empty();
     }
 
+    /** Returns whether the remaining members could still form the joint quorum. */
+    boolean canRegainLease() {
+        return !jointQuorum.isQuorumImpossible();
+    }
+
     void dropLease(long nowNanos) {
         lease.drop(nowNanos);
     }

@@ -58,6 +58,16 @@ class MajorityLossTest {
         requireSound(10_000);
     }
 
+    @Tag("slow")
+    @ParameterizedTest
+    @CsvSource({"6092", "6296", "9115"})
+    void a_node_that_must_down_itself_does_not_admit_members_to_the_record(long seed) {
+        MajorityLossRun run = createRandomRun(seed, NONE);
+
+        assertThat(run.killMajorityAmidFaults()).isEmpty();
+        assertThat(run.hasFencedNodeResumed()).isFalse();
+    }
+
     @Test
     void the_simulation_detects_survivors_that_do_not_continue() {
         Set<DowningRule> off = EnumSet.of(DowningRule.SURVIVORS_CONTINUE);
@@ -126,8 +136,8 @@ class MajorityLossTest {
 
     /**
      * Returns whether a fenced node resumed in {@code run}, but does not if a minority may not evict. The comparison
-     * excludes the other ways to resume that docs/internals/split-brain.md lists as remaining risks, which seeds
-     * 1906 and 9115 show.
+     * excludes the other way to resume that docs/internals/split-brain.md lists as a remaining risk, which seed 1906
+     * shows.
      */
     static boolean hasResumedByEvictingMajority(long seed, MajorityLossRun run) {
         if (!run.hasFencedNodeResumed()) {
