@@ -123,7 +123,7 @@ class DeadMajorityTest {
 
     private List<DowningOutput> kill(NodeId... members) {
         List<DowningOutput> outputs = new ArrayList<>();
-        List.of(members).forEach(node.voting::remove);
+        node.voting.removeAll(List.of(members));
         for (NodeId member : members) {
             outputs.addAll(node.tried(member, PortStatus.REFUSED));
         }
