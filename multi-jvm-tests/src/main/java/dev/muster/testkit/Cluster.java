@@ -74,15 +74,38 @@ public final class Cluster implements AutoCloseable {
         this.faults =
                 new ClusterFaults(settings.faults(), faultyNetwork, attachments::nodeNames, recorder, settings.seed());
         this.nodeFaults = new NodeFaultExecutor(this, faults);
-        this.network = faultyNetwork == null ? null : new Network(faultyNetwork, faults);
+        this.network = faultyNetwork == null ? null : new Network(faultyNetwork, attachments, faults);
         FillableDisk fillableDisk = resources.disk();
         this.disk = fillableDisk == null ? null : new ClusterDisk(fillableDisk, recorder);
         this.diagnostics = new ClusterDiagnostics(nodes, resources, faults);
         this.waiter = new ConditionWaiter(recorder.events(), diagnostics);
     }
 
-    /** Starts the initial nodes. If this fails, the caller must close the cluster. */
-    void startInitialNodes() {
+    /**
+     * Makes the nodes use the PostgreSQL database at the given JDBC URL as their store. Unlike with
+     * {@code -Dcluster.postgresql}, the test's JVM need not reach the database, and the kit drops nothing afterward.
+     *
+     * @throws IllegalStateException if a node has already started; see {@link ClusterTest#autoStart}
+     */
+    public void usePostgresql(String url) {
+        requireNoNodes();
+        launcher.setPostgresqlUrl(url);
+    }
+
+    private void requireNoNodes() {
+        if (!nodes.isEmpty()) {
+            throw new IllegalStateException("Nodes have already started. Declare @ClusterTest(autoStart = false)");
+        }
+    }
+
+    /**
+     * Starts the initial nodes and returns once they are up. The kit calls this before the test, unless
+     * {@link ClusterTest#autoStart} is false.
+     *
+     * @throws IllegalStateException if a node has already started
+     */
+    public void startInitialNodes() {
+        requireNoNodes();
         switch (settings.formation()) {
             case FIRST_ALONE -> {
                 start();

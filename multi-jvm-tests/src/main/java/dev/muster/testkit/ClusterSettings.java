@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 record ClusterSettings(
         int nodes,
         Formation formation,
+        boolean autoStart,
         List<Class<? extends Entity<?>>> entities,
         Release release,
         Class<? extends NodeSetup> setup,
@@ -52,6 +53,7 @@ record ClusterSettings(
         return new ClusterSettings(
                 test.nodes(),
                 test.formation(),
+                test.autoStart(),
                 List.of(test.entities()),
                 Release.of(Arrays.stream(test.release()).map(Path::of).toArray(Path[]::new)),
                 test.setup(),
@@ -68,6 +70,7 @@ record ClusterSettings(
         return new ClusterSettings(
                 nodes,
                 formation,
+                autoStart,
                 entities,
                 release,
                 setup,

@@ -61,6 +61,12 @@ public @interface ClusterTest {
     Formation formation() default Formation.FIRST_ALONE;
 
     /**
+     * Whether the kit starts the initial nodes before the test, which is the default. Otherwise the test calls
+     * {@link Cluster#startInitialNodes}, for example after it has prepared the network or a store.
+     */
+    boolean autoStart() default true;
+
+    /**
      * The entity types that every node hosts; none by default. Each needs a no-argument constructor. Register other
      * types in a {@link NodeSetup}.
      */

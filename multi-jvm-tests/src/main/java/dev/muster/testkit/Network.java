@@ -1,5 +1,6 @@
 package dev.muster.testkit;
 
+import dev.muster.faults.Attachment;
 import dev.muster.faults.Effect;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultyNetwork;
@@ -7,6 +8,7 @@ import dev.muster.faults.Links;
 import dev.muster.faults.NetworkMode;
 import dev.muster.testkit.network.DeclaredFaults;
 import dev.muster.testkit.network.NetworkChoice;
+import dev.muster.testkit.network.NodeAttachments;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -28,16 +30,29 @@ import java.util.List;
  */
 public final class Network {
     private final FaultyNetwork network;
+    private final NodeAttachments attachments;
     private final ClusterFaults faults;
 
-    Network(FaultyNetwork network, ClusterFaults faults) {
+    Network(FaultyNetwork network, NodeAttachments attachments, ClusterFaults faults) {
         this.network = network;
+        this.attachments = attachments;
         this.faults = faults;
     }
 
     /** Returns the mechanism that this network uses to produce faults. */
     public NetworkMode mode() {
         return network.mode();
+    }
+
+    /**
+     * Adds a host to the network, unless it exists, so that the effects given to {@link #begin} can name it. The host
+     * is either a node that has not started yet or a place for another process, such as a database server. Start such a
+     * process with the attachment's command prefix.
+     */
+    public Attachment attach(String name) {
+        Attachment attachment = attachments.getOrAttach(name);
+        faults.applyToNetwork();
+        return attachment;
     }
 
     /**

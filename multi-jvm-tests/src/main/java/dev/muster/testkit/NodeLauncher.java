@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Launches the JVMs of nodes at their network addresses and connects their output and events to the recorder. Thread
@@ -40,11 +41,19 @@ final class NodeLauncher {
     /** The releases that the test has chosen for individual nodes. */
     private final Map<String, Release> releases = new ConcurrentHashMap<>();
 
+    private volatile @Nullable String postgresqlUrl;
+
     NodeLauncher(ClusterSettings settings, Conductor conductor, NodeAttachments attachments, TestRecorder recorder) {
         this.settings = settings;
         this.conductor = conductor;
         this.attachments = attachments;
         this.recorder = recorder;
+        ClusterSchema schema = settings.schema();
+        this.postgresqlUrl = schema == null ? null : schema.url();
+    }
+
+    void setPostgresqlUrl(String url) {
+        postgresqlUrl = url;
     }
 
     /** Sets the release that the node runs from its next start on. */
@@ -160,7 +169,6 @@ final class NodeLauncher {
 
     private TestNodeFactory buildNodeFactory(String name, List<String> seeds) {
         Attachment attachment = attachments.getOrAttach(name);
-        ClusterSchema schema = settings.schema();
         return new TestNodeFactory(
                 name,
                 attachment.host(),
@@ -168,7 +176,7 @@ final class NodeLauncher {
                 seeds,
                 JOIN_TIMEOUT,
                 settings.dataDirectory().toString(),
-                schema == null ? null : schema.url(),
+                postgresqlUrl,
                 releaseOf(name).hostedEntityTypes(settings.entities()),
                 settings.setup());
     }

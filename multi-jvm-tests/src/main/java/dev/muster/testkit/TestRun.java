@@ -82,7 +82,9 @@ final class TestRun {
             Cluster newCluster = new Cluster(resources);
             cluster = newCluster;
             networkProvider.setCluster(newCluster);
-            newCluster.startInitialNodes();
+            if (resources.settings().autoStart()) {
+                newCluster.startInitialNodes();
+            }
             System.out.println(summaryLine(newCluster, Duration.ofNanos(System.nanoTime() - beginNanos)));
             return newCluster;
         } catch (IOException failure) {

@@ -5,7 +5,9 @@ import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
@@ -26,7 +28,7 @@ final class TransferClients implements AutoCloseable {
 
     private final Cluster cluster;
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final List<CompletableFuture<Void>> clients;
+    private final Map<ClusterNode, CompletableFuture<Void>> clients = new LinkedHashMap<>();
     private final AtomicInteger nextId = new AtomicInteger();
     private final AtomicInteger failures = new AtomicInteger();
     private final BitSet acknowledged = new BitSet();
@@ -34,9 +36,17 @@ final class TransferClients implements AutoCloseable {
 
     TransferClients(Cluster cluster) {
         this.cluster = cluster;
-        this.clients = cluster.nodes().stream()
-                .map(node -> CompletableFuture.runAsync(() -> sendUntilStopped(node), threads))
-                .toList();
+        cluster.nodes().forEach(this::startClient);
+    }
+
+    /** Starts the client of a node, or replaces it after the node was restarted. */
+    void startClient(ClusterNode node) {
+        clients.put(node, CompletableFuture.runAsync(() -> sendUntilStopped(node), threads));
+    }
+
+    /** Waits until the client of a killed node has ended, so that it does not use the next process. */
+    void awaitClientEnd(ClusterNode node) {
+        cluster.await("the client of " + node.name() + " ends", Cluster.PATIENCE, clients.get(node)::isDone);
     }
 
     /** Returns the number of transfers started, which is also the next id. */
@@ -69,7 +79,7 @@ final class TransferClients implements AutoCloseable {
     /** Stops the clients and repeats the failed transfers until all are acknowledged. */
     void finish() {
         isStopped = true;
-        clients.forEach(CompletableFuture::join);
+        clients.values().forEach(CompletableFuture::join);
         cluster.await("every failed transfer is acknowledged when it is repeated", Cluster.PATIENCE, () -> {
             BitSet done = acknowledged();
             List<Integer> failed = IntStream.range(0, started())

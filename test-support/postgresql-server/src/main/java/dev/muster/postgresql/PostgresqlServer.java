@@ -71,7 +71,7 @@ public final class PostgresqlServer implements AutoCloseable {
     public static PostgresqlServer start(String... settings) {
         requireInstalled();
         PostgresqlServer server = temporary(UUID.randomUUID().toString(), List.of(settings));
-        server.initialize();
+        initialize(server.directory);
         server.restart();
         return server;
     }
@@ -92,7 +92,7 @@ public final class PostgresqlServer implements AutoCloseable {
         int port = Integer.parseInt(files.read("port").strip());
         PostgresqlServer server = new PostgresqlServer(files, port, files.read("password"), List.of(settings));
         if (!Files.exists(files.resolve("data/PG_VERSION"))) {
-            server.initialize();
+            initialize(server.directory);
         }
         server.restart();
         return server;
@@ -335,7 +335,8 @@ public final class PostgresqlServer implements AutoCloseable {
         return server;
     }
 
-    private void initialize() {
+    /** Creates a database cluster in {@code data}, with the password that is in the file {@code password}. */
+    static void initialize(ServerDirectory directory) {
         directory.run(
                 Programs.postgresql("initdb"),
                 "--pgdata=data",

@@ -24,16 +24,23 @@ final class ServerDirectory {
 
     private final Path path;
     private final boolean temporary;
+    private final List<String> commandPrefix;
 
-    private ServerDirectory(Path path, boolean temporary) throws IOException {
+    private ServerDirectory(Path path, boolean temporary, List<String> commandPrefix) throws IOException {
+        this.commandPrefix = commandPrefix;
         this.path = path.toAbsolutePath();
         this.temporary = temporary;
         assignToServerUser(path);
     }
 
     static ServerDirectory temporary(String prefix) {
+        return temporary(prefix, List.of());
+    }
+
+    /** Creates a directory whose programs all run behind {@code commandPrefix}, such as {@code nsenter ...}. */
+    static ServerDirectory temporary(String prefix, List<String> commandPrefix) {
         try {
-            return new ServerDirectory(Files.createTempDirectory(prefix), true);
+            return new ServerDirectory(Files.createTempDirectory(prefix), true, commandPrefix);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -42,7 +49,7 @@ final class ServerDirectory {
     static ServerDirectory at(Path path) {
         ServerDirectory directory;
         try {
-            directory = new ServerDirectory(Files.createDirectories(path).toRealPath(), false);
+            directory = new ServerDirectory(Files.createDirectories(path).toRealPath(), false, List.of());
         } catch (IOException e) {
             throw new UncheckedIOException("Failed to create the server directory " + path, e);
         }
@@ -95,8 +102,8 @@ final class ServerDirectory {
         run(Map.of(), List.of(command));
     }
 
-    /** Runs a program to completion, and throws with its output if it fails. */
-    void run(Map<String, String> environment, List<String> command) {
+    /** Runs a program to completion, and returns its output. Throws with that output if the program fails. */
+    String run(Map<String, String> environment, List<String> command) {
         ProcessBuilder builder = processBuilder(command).redirectErrorStream(true);
         builder.environment().putAll(environment);
         try {
@@ -106,13 +113,14 @@ final class ServerDirectory {
             if (process.onExit().join().exitValue() != 0) {
                 throw new IllegalStateException(command.get(0) + " failed in " + path + ": " + output);
             }
+            return output;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     ProcessBuilder processBuilder(List<String> command) {
-        List<String> full = new ArrayList<>();
+        List<String> full = new ArrayList<>(commandPrefix);
         if (IS_ROOT) {
             full.addAll(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
         }
