@@ -118,7 +118,7 @@ final class Rebalancer {
         planProgressNanos = nowNanos;
     }
 
-    /** Stops balancing the number of shards in use until the members change, because that would undo moves for load. */
+    /** Stops balancing the number of shards in use until a host joins or leaves, because that would undo moves for load. */
     void yieldToLoad() {
         isBalancedByLoad = true;
     }
@@ -141,13 +141,17 @@ final class Rebalancer {
         List<PlacementHost> current = layout.placement().hosts();
         if (!current.equals(hosts) || !layout.peers().equals(peers)) {
             boolean hasShards = layout.shardsByHost().values().stream().anyMatch(shards -> !shards.isEmpty());
-            hasNewHost |= hasShards
+            boolean hasJoined = hasShards
                     && current.stream()
                             .anyMatch(host -> !hosts.contains(host)
                                     && layout.shardsOn(host.address()).isEmpty());
+            hasNewHost |= hasJoined;
+            // A member that was only unreachable returns with its shards, so the moves for load are still right.
+            if (hasJoined || !hostsOf(layout.peers()).equals(hostsOf(peers))) {
+                isBalancedByLoad = false;
+            }
             hosts = current;
             peers = layout.peers();
-            isBalancedByLoad = false;
             plan.clear();
             plannedShardCount = 0;
             lastUnskewedNanos = nowNanos;
@@ -158,6 +162,10 @@ final class Rebalancer {
                 reportedHosts.add(address);
             }
         });
+    }
+
+    private static List<PlacementHost> hostsOf(List<PlacementMember> members) {
+        return members.stream().map(PlacementMember::host).toList();
     }
 
     private void advancePlan(ShardLayout layout, long nowNanos) {

@@ -110,6 +110,42 @@ class RebalancerTest {
     }
 
     @Test
+    void a_host_that_was_briefly_unreachable_does_not_undo_moves_for_load() {
+        RebalancerSimulation cluster = twoHostsSkewedByLoad();
+
+        cluster.set(B, Eligibility.UNREACHABLE);
+        cluster.run(RebalancerSimulation.STEP);
+        cluster.set(B, Eligibility.ELIGIBLE);
+        cluster.run(LONG_ENOUGH);
+
+        assertThat(List.of(A, B)).extracting(cluster::usedOn).containsExactly(1, 5);
+    }
+
+    @Test
+    void a_new_host_gets_used_shards_even_after_moves_for_load() {
+        RebalancerSimulation cluster = twoHostsSkewedByLoad();
+
+        cluster.join(C);
+        cluster.run(LONG_ENOUGH);
+
+        assertThat(List.of(A, B, C)).extracting(cluster::usedOn).containsExactly(2, 2, 2);
+    }
+
+    @Test
+    void a_host_that_restarts_at_its_address_gets_used_shards_even_after_moves_for_load() {
+        RebalancerSimulation cluster = twoHostsSkewedByLoad();
+        cluster.set(B, Eligibility.UNREACHABLE);
+        cluster.run(RebalancerSimulation.STEP);
+        cluster.hosted.get(B.address()).clear();
+        cluster.use(List.copyOf(cluster.inUse));
+
+        cluster.join(B);
+        cluster.run(LONG_ENOUGH);
+
+        assertThat(List.of(A, B)).extracting(cluster::usedOn).containsExactly(3, 3);
+    }
+
+    @Test
     @Tag("slow")
     void after_a_join_used_shards_follow_the_weights_and_move_at_most_once() {
         for (int seed = 0; seed < 200; seed++) {
@@ -144,6 +180,20 @@ class RebalancerTest {
         RebalancerSimulation cluster = new RebalancerSimulation(256, List.of(A));
         cluster.use(IntStream.range(0, 6).mapToObj(ShardId::new).toList());
         cluster.run(RebalancerSimulation.STEP);
+        return cluster;
+    }
+
+    private static RebalancerSimulation twoHostsSkewedByLoad() {
+        RebalancerSimulation cluster = sixShardsOnOneHost();
+        cluster.join(B);
+        cluster.run(LONG_ENOUGH);
+        for (int move = 0; move < 2; move++) {
+            ShardId busy = cluster.hosted.get(A.address()).first();
+            cluster.rebalancer.yieldToLoad();
+            cluster.rebalancer.startMove(
+                    new LoadBalancer.Move("Cart", busy, A.address(), B.address(), null, 500, 5000), cluster.nowNanos);
+            cluster.run(RebalancerSimulation.STEP.multipliedBy(2));
+        }
         return cluster;
     }
 
