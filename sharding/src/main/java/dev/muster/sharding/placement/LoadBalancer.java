@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The balancer alternates between resting and measuring, each for one interval. Any move, membership change or
  * rollout starts a new rest, so a measurement always describes one fixed allocation. A measurement leads to at most one
  * move. A host is overloaded if it exceeds the configured floor and its weighted share by a margin, and was above that
- * share most of the time.
+ * share most of the time. The share is computed among the hosts of a type for which it receives messages, because no
+ * other host could take its load. If there are several such types, the lowest share applies.
  *
  * <p>If the move alone would violate the quotas of {@link ShardAllocation}, the target returns its quietest shard of
  * the same type, so the quotas never undo it. A move must lower the higher of the two hosts' loads by more than the
@@ -208,13 +209,10 @@ final class LoadBalancer {
     }
 
     private List<Output> decide(List<HostLoad> hosts, SortedMap<String, ShardLayout> layouts, long nowNanos) {
-        double meanPerWeight = hosts.stream().mapToDouble(HostLoad::rate).sum()
-                / hosts.stream().mapToInt(load -> load.host().weight()).sum();
-        List<HostLoad> overloaded = hosts.stream()
-                .filter(load -> load.rate() >= settings.minRate()
-                        && load.ratePerWeight() > allowedFactor(load) * meanPerWeight
-                        && load.sustainedRate() > meanPerWeight * load.host().weight())
-                .toList();
+        Map<String, Double> meansByType = new TreeMap<>();
+        layouts.forEach((type, layout) -> meansByType.put(type, meanPerWeight(hosts, layout)));
+        List<HostLoad> overloaded =
+                hosts.stream().filter(load -> isOverloaded(load, meansByType)).toList();
         sheddingHosts.retainAll(
                 overloaded.stream().map(load -> load.host().address()).toList());
         List<Output> outputs = new ArrayList<>();
@@ -234,6 +232,26 @@ final class LoadBalancer {
             sheddingHosts.remove(source.host().address());
         }
         return outputs;
+    }
+
+    /** Returns the mean load per unit of weight of the hosts of one type, including their load from other types. */
+    private static double meanPerWeight(List<HostLoad> hosts, ShardLayout layout) {
+        List<HostLoad> typeHosts = hosts.stream()
+                .filter(load -> layout.shardsByHost().containsKey(load.host().address()))
+                .toList();
+        return typeHosts.stream().mapToDouble(HostLoad::rate).sum()
+                / typeHosts.stream().mapToInt(load -> load.host().weight()).sum();
+    }
+
+    private boolean isOverloaded(HostLoad load, Map<String, Double> meansByType) {
+        double mean = load.shards().stream()
+                .filter(shard -> shard.rate() > 0)
+                .mapToDouble(shard -> meansByType.getOrDefault(shard.type(), Double.POSITIVE_INFINITY))
+                .min()
+                .orElse(Double.POSITIVE_INFINITY);
+        return load.rate() >= settings.minRate()
+                && load.ratePerWeight() > allowedFactor(load) * mean
+                && load.sustainedRate() > mean * load.host().weight();
     }
 
     private double allowedFactor(HostLoad load) {

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LoadBalancerTest {
     private static final PlacementHost A = PlacementHost.at("a:1");
     private static final PlacementHost B = PlacementHost.at("b:1");
+    private static final PlacementHost C = PlacementHost.at("c:1");
     private static final Duration LONG_ENOUGH = Duration.ofMinutes(15);
     private static final int SEEDS = 20;
 
@@ -46,6 +47,38 @@ class LoadBalancerTest {
         simulation.run(LONG_ENOUGH);
 
         assertThat(simulation.moves).isEmpty();
+    }
+
+    @Test
+    void a_busy_host_of_another_type_does_not_hide_an_overload() {
+        addLoad(simulation.addType("Cart"), A, 8, 500);
+        addLoad(simulation.addType("Door", List.of(C)), C, 40, 500);
+
+        simulation.run(LONG_ENOUGH);
+
+        assertThat(List.of(A, B)).extracting(simulation::loadOf).containsExactly(2000.0, 2000.0);
+    }
+
+    @Test
+    void an_idle_host_of_another_type_does_not_make_equal_hosts_overloaded() {
+        SimulatedType carts = simulation.addType("Cart");
+        carts.addEntity(carts.shardsOn(A).get(0), 2000);
+        carts.addEntity(carts.shardsOn(B).get(0), 2000);
+        simulation.addType("Door", List.of(C));
+
+        simulation.run(LONG_ENOUGH);
+
+        assertThat(simulation.hotKeys).isEmpty();
+    }
+
+    @Test
+    void the_only_host_of_a_busy_type_sheds_the_shards_of_a_shared_type() {
+        addLoad(simulation.addType("Door", List.of(A)), A, 20, 500);
+        addLoad(simulation.addType("Cart"), A, 2, 500);
+
+        simulation.run(LONG_ENOUGH);
+
+        assertThat(List.of(A, B)).extracting(simulation::loadOf).containsExactly(10_000.0, 1000.0);
     }
 
     @Test

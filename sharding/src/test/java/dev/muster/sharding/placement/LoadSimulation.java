@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -28,12 +29,14 @@ final class LoadSimulation {
     private final Random random;
 
     static final class SimulatedType {
+        final List<PlacementHost> hosts;
         final RebalancerSimulation cluster;
         final double[] rates = new double[SHARDS];
         /** The rate of each shard's busiest entity. */
         final double[] topRates = new double[SHARDS];
 
         SimulatedType(List<PlacementHost> hosts) {
+            this.hosts = hosts;
             cluster = new RebalancerSimulation(SHARDS, hosts);
         }
 
@@ -46,7 +49,7 @@ final class LoadSimulation {
         }
 
         List<ShardId> shardsOn(PlacementHost host) {
-            return List.copyOf(cluster.hosted.get(host.address()));
+            return List.copyOf(cluster.hosted.getOrDefault(host.address(), Collections.emptySortedSet()));
         }
     }
 
@@ -58,7 +61,11 @@ final class LoadSimulation {
 
     /** Adds a type whose shards are all allocated. */
     SimulatedType addType(String name) {
-        SimulatedType type = new SimulatedType(hosts);
+        return addType(name, hosts);
+    }
+
+    SimulatedType addType(String name, List<PlacementHost> typeHosts) {
+        SimulatedType type = new SimulatedType(typeHosts);
         type.cluster.preallocateAll();
         types.put(name, type);
         return type;
@@ -77,7 +84,7 @@ final class LoadSimulation {
     }
 
     private void stepType(String name, SimulatedType type) {
-        for (PlacementHost host : hosts) {
+        for (PlacementHost host : type.hosts) {
             LoadReport report = report(type, host);
             type.cluster.rebalancer.onReport(host.address(), report);
             balancer.onReport(name, host.address(), report, nowNanos);
