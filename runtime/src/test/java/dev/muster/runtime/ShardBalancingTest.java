@@ -58,6 +58,7 @@ class ShardBalancingTest {
             ping(tenants);
             assertThat(nodes).extracting(ShardBalancingTest::entitiesOn).allMatch(count -> count >= 20 && count <= 50);
         });
+        assertThat(movesBy("usage")).isPositive();
     }
 
     @Test
@@ -92,6 +93,14 @@ class ShardBalancingTest {
         assertThat(isOn(first, hot)).isTrue();
         assertThat(first.sharding().hot(Tenant.class).get(0).id()).isEqualTo(hot);
         await().atMost(PATIENCE).until(() -> first.sharding().localShards().get("Tenant") == 8);
+        assertThat(movesBy("load")).isGreaterThanOrEqualTo(2);
+    }
+
+    private double movesBy(String cause) {
+        return nodes.get(0).metrics().stream()
+                .filter(metric -> metric.name().equals("muster_shard_moves_total"))
+                .mapToDouble(metric -> metric.values().get(cause))
+                .sum();
     }
 
     private static boolean isOn(Node node, String tenant) {

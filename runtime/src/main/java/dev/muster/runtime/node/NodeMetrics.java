@@ -18,6 +18,7 @@ import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.ShardingCounters;
+import dev.muster.sharding.placement.ShardMoveStats;
 import dev.muster.sharding.threads.EntityThreads;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryMXBean;
@@ -59,6 +60,11 @@ public final class NodeMetrics {
                 "Shards this node hosts.",
                 "type",
                 node.recorder().localShards());
+        add(
+                "muster_shard_moves_total",
+                "Shard moves that this node has started as the coordinator, to balance the cluster.",
+                "cause",
+                ShardMoveStats.of(node.system()).countsByCause());
         addEntityMetrics(node.sharding().counters());
         addBlockingMetrics(EntityThreads.of(node.system()));
         add(

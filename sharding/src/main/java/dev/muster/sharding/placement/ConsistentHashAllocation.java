@@ -50,6 +50,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     private final PlacementPolicy policy;
     private final Function<SortedMap<String, SortedSet<ShardId>>, CompletionStage<Collection<ShardId>>> prepareHandOffs;
     private final ShardBalancing balancing;
+    private final ShardMoveStats moveStats;
     private final String typeName;
     private volatile @Nullable CachedPlacement cachedPlacement;
 
@@ -71,6 +72,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         this.policy = new PlacementPolicy(settings.shards(), settings.movesAtOnce());
         this.typeName = typeName;
         this.balancing = balancing;
+        this.moveStats = ShardMoveStats.of(system);
         this.prepareHandOffs = prepareHandOffs;
         HostRoles.parse(hostAndPort(cluster.selfAddress()), cluster.getSelfRoles());
     }
@@ -184,10 +186,11 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
                 dueByAddress.put(address, dueOnHost);
             }
         });
-        return FutureConverters.asScala(prepareHandOffs
-                .apply(dueByAddress)
-                .thenApply(
-                        quiesced -> quiesced.stream().map(ShardId::toString).collect(Collectors.toUnmodifiableSet())));
+        MoveCause cause = balancing.moveCause(typeName);
+        return FutureConverters.asScala(prepareHandOffs.apply(dueByAddress).thenApply(quiesced -> {
+            moveStats.record(cause, quiesced.size());
+            return quiesced.stream().map(ShardId::toString).collect(Collectors.toUnmodifiableSet());
+        }));
     }
 
     /**

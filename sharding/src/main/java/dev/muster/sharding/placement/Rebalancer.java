@@ -48,6 +48,7 @@ final class Rebalancer {
     private final Set<String> reportedHosts = new TreeSet<>();
 
     private final SortedMap<ShardId, Leg> plan = new TreeMap<>();
+    private MoveCause planCause = MoveCause.USAGE;
     private long planProgressNanos;
 
     private List<PlacementHost> hosts = List.of();
@@ -108,6 +109,11 @@ final class Rebalancer {
         return !plan.isEmpty();
     }
 
+    /** Returns the cause of the moves that {@link #shardsToMove} returns. */
+    MoveCause moveCause() {
+        return plan.isEmpty() ? MoveCause.QUOTA : planCause;
+    }
+
     /** Plans a move for load. There must be no other plan. */
     void startMove(LoadBalancer.Move move, long nowNanos) {
         plan.put(move.shard(), new Leg(move.from(), move.to()));
@@ -115,6 +121,7 @@ final class Rebalancer {
         if (returned != null) {
             plan.put(returned, new Leg(move.to(), move.from()));
         }
+        planCause = MoveCause.LOAD;
         planProgressNanos = nowNanos;
     }
 
@@ -216,6 +223,7 @@ final class Rebalancer {
                 plan.put(shard, new Leg(owner, target));
             }
         });
+        planCause = MoveCause.USAGE;
         planProgressNanos = nowNanos;
         lastUnskewedNanos = nowNanos;
         hasNewHost = false;

@@ -91,6 +91,12 @@ public final class ShardBalancing {
         return due;
     }
 
+    /** Returns the cause of the moves that {@link #shardsToMove} has just returned, if there were any. */
+    synchronized MoveCause moveCause(String typeName) {
+        CoordinatedType type = types.get(typeName);
+        return type == null ? MoveCause.QUOTA : type.rebalancer.moveCause();
+    }
+
     /** Excludes a type that has no eligible host from load balancing, so that it does not hold up the others. */
     synchronized void onNoHosts(String typeName) {
         CoordinatedType type = types.get(typeName);

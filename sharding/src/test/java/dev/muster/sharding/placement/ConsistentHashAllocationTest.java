@@ -120,6 +120,8 @@ final class ConsistentHashAllocationTest {
         assertThat(join(rebalance(Set.of(), names(0, SHARDS / 2))))
                 .as("half of them")
                 .isEmpty();
+        assertThat(ShardMoveStats.of(here.system()).countsByCause())
+                .isEqualTo(Map.of("quota", 4L, "usage", 0L, "load", 0L));
     }
 
     @Test
