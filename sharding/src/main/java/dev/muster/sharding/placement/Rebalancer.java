@@ -125,7 +125,7 @@ final class Rebalancer {
         planProgressNanos = nowNanos;
     }
 
-    /** Stops balancing the number of shards in use until a host joins or leaves, because that would undo moves for load. */
+    /** Stops balancing the number of shards in use until a host joins or leaves, to preserve moves for load. */
     void yieldToLoad() {
         isBalancedByLoad = true;
     }
