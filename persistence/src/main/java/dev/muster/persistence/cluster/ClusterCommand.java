@@ -5,16 +5,12 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.persistence.cassandra.CassandraStore;
-import dev.muster.persistence.cassandra.ServerOptions;
 import dev.muster.persistence.command.CommandArguments;
-import dev.muster.persistence.command.PostgresqlOptions;
 import dev.muster.persistence.command.StoreCommandResult;
-import dev.muster.persistence.command.StoreOption;
 import dev.muster.persistence.postgresql.PostgresqlWitness;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.postgresql.connection.StartupCheck;
-import dev.muster.persistence.sqlite.DataOption;
 import dev.muster.persistence.sqlite.SqliteSettings;
 import dev.muster.persistence.sqlite.SqliteWitness;
 import java.nio.file.Path;
@@ -42,31 +38,17 @@ public final class ClusterCommand {
               without                  removes permanently lost members, so that the others can continue without their former quorum;
                                        a dry run unless confirmed
               --they-are-stopped       confirms the removal. Make sure that these members are stopped and stay stopped: nothing else fences them
-              --store NAME             sqlite, postgresql or cassandra; default: the store that the other options belong to,
-                                       then $MUSTER_STORE, then sqlite
-              --data FOLDER            where the SQLite journal is, as muster.data of the nodes; default $MUSTER_DATA, or muster-data
-            options for PostgreSQL:
-            """ + PostgresqlOptions.USAGE
-            + "\noptions for Cassandra (--config also applies to PostgreSQL):\n" + ServerOptions.USAGE;
+            """ + ClusterStoreOptions.USAGE;
 
     private static final class Options {
         @Option(names = CONFIRM_FLAG, arity = "0")
         boolean isConfirmed;
 
         @Mixin
-        StoreOption store = new StoreOption();
-
-        @Mixin
-        PostgresqlOptions postgresql = new PostgresqlOptions();
-
-        @Mixin
-        ServerOptions servers = new ServerOptions();
-
-        @Mixin
-        DataOption data;
+        ClusterStoreOptions store;
 
         Options(Map<String, String> environment) {
-            this.data = new DataOption(environment);
+            this.store = new ClusterStoreOptions(environment);
         }
     }
 
@@ -97,12 +79,10 @@ public final class ClusterCommand {
         Options options = new Options(environment);
         ParseResult parsed = CommandArguments.parse(options, arguments, word -> !word.startsWith("--"), USAGE);
         ParsedCommand command = parseCommand(parsed.unmatched(), options.isConfirmed);
-        StoreOption.Kind store = options.store.select(parsed, environment).orElse(StoreOption.Kind.SQLITE);
-        store.requireDriver();
-        return switch (store) {
-            case SQLITE -> runOnSqlite(command, options.data);
-            case CASSANDRA -> runOnCassandra(command, options.servers.config());
-            case POSTGRESQL -> runOnPostgresql(command, options, environment);
+        return switch (options.store.select(parsed)) {
+            case SQLITE -> runOnSqlite(command, options.store.sqliteJournal());
+            case CASSANDRA -> runOnCassandra(command, options.store.cassandraConfig());
+            case POSTGRESQL -> runOnPostgresql(command, options.store);
         };
     }
 
@@ -116,19 +96,16 @@ public final class ClusterCommand {
         throw new IllegalArgumentException(USAGE);
     }
 
-    private static String runOnSqlite(ParsedCommand command, DataOption data) throws InterruptedException {
-        Path journal =
-                DataOption.requireExists(data.journalPath().toAbsolutePath().normalize());
+    private static String runOnSqlite(ParsedCommand command, Path journal) throws InterruptedException {
         try (SqliteWitness witness = new SqliteWitness(SqliteSettings.of(journal), command.clusterName())) {
             return execute(command, new LostMemberRemover(witness, maxLeaseDuration(ConfigFactory.load())));
         }
     }
 
-    private static String runOnPostgresql(ParsedCommand command, Options options, Map<String, String> environment)
+    private static String runOnPostgresql(ParsedCommand command, ClusterStoreOptions store)
             throws InterruptedException {
-        String configFile = options.servers.configFile();
-        PostgresqlSettings settings = options.postgresql.settings(environment, configFile);
-        Duration leaseDuration = maxLeaseDuration(options.postgresql.config(environment, configFile));
+        PostgresqlSettings settings = store.postgresqlSettings();
+        Duration leaseDuration = maxLeaseDuration(store.postgresqlConfig());
         // Reports an unusable database at once, where the witness would retry until its timeout.
         StartupCheck.run(settings);
         try (Database database = Database.open(settings, () -> {})) {

@@ -3,14 +3,11 @@ package dev.muster.persistence.ctl;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.cassandra.DriverSettings;
-import dev.muster.persistence.cassandra.ServerOptions;
+import dev.muster.persistence.cluster.ClusterStoreOptions;
 import dev.muster.persistence.command.CommandArguments;
-import dev.muster.persistence.command.PostgresqlOptions;
 import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.persistence.command.StoreOption;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
-import dev.muster.persistence.sqlite.DataOption;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -28,14 +25,7 @@ public final class ReshardCommand {
               --apply                  converts the store; without it, the command only shows what it would convert
               --they-are-stopped       confirms that all nodes are stopped, if the store keeps no record of them
               --types TYPE,...         also converts these types, which only an earlier version of Muster has hosted
-              --store NAME             sqlite, postgresql or cassandra; default: the store that the other options belong
-                                       to, then $MUSTER_STORE, then sqlite
-              --data FOLDER            where the SQLite journal is, as muster.data of the nodes; default $MUSTER_DATA,
-                                       or muster-data
-            options for PostgreSQL:
-            """
-            + PostgresqlOptions.USAGE + "\noptions for Cassandra (--config also applies to PostgreSQL):\n"
-            + ServerOptions.USAGE;
+            """ + ClusterStoreOptions.USAGE;
 
     private static final String CASSANDRA_ROOT = "muster.persistence.cassandra";
 
@@ -50,19 +40,10 @@ public final class ReshardCommand {
         String types = "";
 
         @Mixin
-        StoreOption store = new StoreOption();
-
-        @Mixin
-        PostgresqlOptions postgresql = new PostgresqlOptions();
-
-        @Mixin
-        ServerOptions servers = new ServerOptions();
-
-        @Mixin
-        DataOption data;
+        ClusterStoreOptions store;
 
         Options(Map<String, String> environment) {
-            this.data = new DataOption(environment);
+            this.store = new ClusterStoreOptions(environment);
         }
     }
 
@@ -98,11 +79,10 @@ public final class ReshardCommand {
         } else if (!positionals.get(1).matches("[0-9]{1,9}")) {
             throw CommandArguments.invalidArguments(positionals.get(1), USAGE);
         }
-        StoreOption.Kind store = options.store.select(parsed, environment).orElse(StoreOption.Kind.SQLITE);
-        store.requireDriver();
+        StoreOption.Kind store = options.store.select(parsed);
         return new Resharder.Request(
                 store.name().toLowerCase(Locale.ROOT),
-                storeConfig(store, options, environment),
+                storeConfig(store, options.store),
                 positionals.get(0),
                 Integer.parseInt(positionals.get(1)),
                 options.types.isEmpty() ? List.of() : List.of(options.types.split(",", -1)),
@@ -111,24 +91,20 @@ public final class ReshardCommand {
     }
 
     /** The settings never allow creating a store, so a mistyped location is reported. */
-    private static Config storeConfig(StoreOption.Kind store, Options options, Map<String, String> environment) {
+    private static Config storeConfig(StoreOption.Kind store, ClusterStoreOptions options) {
         return switch (store) {
-            case SQLITE -> {
-                Path journal = options.data.journalPath().toAbsolutePath().normalize();
-                yield ConfigFactory.parseMap(Map.of(
+            case SQLITE ->
+                ConfigFactory.parseMap(Map.of(
                         "muster.persistence.sqlite.file",
-                        DataOption.requireExists(journal).toString()));
-            }
+                        options.sqliteJournal().toString()));
             case POSTGRESQL -> {
-                String file = options.servers.configFile();
-                PostgresqlSettings unused = options.postgresql.settings(environment, file); // Validates them.
-                yield options.postgresql
-                        .config(environment, file)
+                PostgresqlSettings unused = options.postgresqlSettings(); // Validates them.
+                yield options.postgresqlConfig()
                         .withOnlyPath(PostgresqlSettings.ROOT)
                         .resolve();
             }
             case CASSANDRA -> {
-                Config all = options.servers.config();
+                Config all = options.cassandraConfig();
                 yield ConfigFactory.parseMap(Map.of(CASSANDRA_ROOT + ".schema", "required"))
                         .withFallback(all.withOnlyPath(CASSANDRA_ROOT))
                         .withFallback(all.withOnlyPath(DriverSettings.ROOT));
