@@ -93,6 +93,11 @@ public final class FormationLauncher {
         return downing.usesClusterRecord() ? downing.lease().plus(downing.guard()) : null;
     }
 
+    /** Returns whether this node's downing settings make it maintain the cluster record, if it has a store. */
+    public static boolean usesClusterRecord(ExtendedActorSystem system) {
+        return maxLeaseDuration(system) != null;
+    }
+
     private static Props createProps(FormationActor.Dependencies dependencies) {
         Behavior<FormationActor.Command> behavior = Behaviors.setup(context -> {
             dependencies.swim().addListener(output -> {

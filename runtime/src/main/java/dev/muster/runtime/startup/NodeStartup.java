@@ -8,6 +8,7 @@ import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.Subscription;
+import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.provider.ServedStore;
 import dev.muster.runtime.Node;
@@ -345,7 +346,8 @@ public final class NodeStartup {
         // Agree again, because a member that had not seen this node yet may have changed the release contract.
         ReleaseContract contract = awaitContract(releaseManager.joinContract());
         if (plan.needsJournal()) {
-            checks.checkAfterJoin(contract);
+            checks.checkAfterJoin(
+                    contract, FormationLauncher.usesClusterRecord((ExtendedActorSystem) system.classicSystem()));
         }
         if (!plan.types().onlyCalls()) {
             releaseManager.startWatchingMembers(

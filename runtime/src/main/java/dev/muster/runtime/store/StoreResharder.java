@@ -67,6 +67,9 @@ public final class StoreResharder implements Resharder {
     }
 
     private StoreCommandResult reshard(ActorSystem system, Request request, boolean isKnownToBeStopped) {
+        // Read first, because a node that starts and stops after the types were read may have added one.
+        Witness witness = NodeStore.open(system).witness(request.clusterName());
+        ClusterRecord before = readRecord(witness);
         ShardCountChange change = new ShardCountChange(
                 system,
                 () -> StoreReaders.openView(system),
@@ -86,9 +89,7 @@ public final class StoreResharder implements Resharder {
                     table + "Nothing was changed. To convert the " + cluster + " to " + count
                             + ", stop all of its nodes and add --apply.");
         }
-        Witness witness = NodeStore.open(system).witness(request.clusterName());
-        ClusterRecord before = readRecord(witness);
-        if (before.revision() < 1 && !isKnownToBeStopped) {
+        if (!isKnownToBeStopped && (before.revision() < 1 || change.isClusterRecordUnused())) {
             throw new IllegalStateException("the store keeps no record of the members of the " + cluster
                     + ", so it cannot tell whether they are running. Stop all of them, and add --they-are-stopped");
         }
@@ -104,6 +105,8 @@ public final class StoreResharder implements Resharder {
         String plugins = "muster.persistence." + request.store();
         return ConfigFactory.parseMap(Map.of(
                         "pekko.loglevel",
+                        "off",
+                        "pekko.use-slf4j",
                         "off",
                         "pekko.stdout-loglevel",
                         "off",
@@ -133,8 +136,9 @@ public final class StoreResharder implements Resharder {
         if (!now.voters().isEmpty()) {
             String addresses = now.voters().stream().map(NodeId::address).collect(Collectors.joining(","));
             throw new IllegalStateException("members of the cluster " + clusterName + " may be running at " + addresses
-                    + "; stop them first. If they have stopped without leaving the cluster, record that with: muster"
-                    + " ctl cluster without " + clusterName + " " + addresses + " --they-are-stopped");
+                    + "; stop them first. If they have stopped without leaving the cluster, run this with the same"
+                    + " store options: muster ctl cluster without " + clusterName + " " + addresses
+                    + " --they-are-stopped");
         } else if (now.revision() != before.revision()) {
             throw new IllegalStateException(
                     "a node of the cluster " + clusterName + " was started meanwhile; keep all nodes stopped");

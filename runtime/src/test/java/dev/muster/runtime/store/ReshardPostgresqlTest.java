@@ -1,5 +1,6 @@
 package dev.muster.runtime.store;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.postgresql.PostgresqlServer;
@@ -45,5 +46,34 @@ class ReshardPostgresqlTest extends ReshardContract {
 
         reshard("home", "8", "--apply", "--they-are-stopped");
         assertEntityWorkRuns(household, 8);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_running_cluster_that_no_longer_records_its_members_is_refused() {
+        Household household = storeEntityWork(2, 4);
+        Node node = household
+                .declareEntities(node(4))
+                .settings(Map.of("muster.downing.strategy", "keep-oldest"))
+                .start();
+
+        try {
+            assertThatThrownBy(() -> reshard("home", "8", "--apply")).hasMessageContaining("add --they-are-stopped");
+        } finally {
+            node.close();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_cluster_that_records_its_members_again_needs_no_confirmation() {
+        new Household(0)
+                .declareEntities(node(4))
+                .settings(Map.of("muster.downing.strategy", "keep-oldest"))
+                .start()
+                .close();
+        storeEntityWork(2, 4);
+
+        assertThat(reshard("home", "8", "--apply").text()).contains("now has 8 shards");
     }
 }

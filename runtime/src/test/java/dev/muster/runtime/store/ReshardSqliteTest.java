@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.runtime.Node;
+import dev.muster.sharding.journal.EntityJournals;
+import dev.muster.sharding.startup.ShardCountChange;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,7 +53,8 @@ class ReshardSqliteTest extends ReshardContract {
                 .containsPattern("Alarm +4 +5 +0")
                 .containsPattern("Lamp +4 +0 +5")
                 .contains("Nothing was changed");
-        assertThatThrownBy(() -> reshard("hone", "8", "--apply")).hasMessageContaining("check the spelling");
+        assertThatThrownBy(() -> reshard("hone", "8", "--apply"))
+                .hasMessageContaining("only for home; check the spelling");
         assertThatThrownBy(() -> reshard("home", "0", "--apply")).hasMessageContaining("between 1 and 4096, was 0");
         assertThatThrownBy(() -> reshard("home", "4097", "--apply")).hasMessageContaining("between 1 and 4096");
         assertThat(reshard("home", "4", "--apply").text()).contains("already has 4 shards");
@@ -75,6 +80,36 @@ class ReshardSqliteTest extends ReshardContract {
         reshard("home", "8", "--apply");
 
         assertThat(reshard("street", "2").text()).contains("already has 2 shards");
+    }
+
+    @Test
+    @Tag("slow")
+    void a_refused_run_keeps_the_number_that_another_run_has_stored_meanwhile() {
+        storeEntityWork(5, 4);
+        try (Node neighbor = Node.named("street")
+                .data(data)
+                .entity(Household.Nap.class, () -> new Household.Nap(new Household(0)))
+                .start()) {
+            ShardCountChange refused = newChange(neighbor, 16);
+            newChange(neighbor, 8).apply(() -> {});
+            AtomicInteger checks = new AtomicInteger();
+
+            assertThatThrownBy(() -> refused.apply(() -> {
+                        if (checks.incrementAndGet() == 2) {
+                            throw new IllegalStateException("a node has started");
+                        }
+                    }))
+                    .hasMessage("a node has started");
+
+            assertThat(newChange(neighbor, 8).isComplete()).isTrue();
+        }
+    }
+
+    /** Borrows a node's access to the store, so that the test controls the steps of a run. */
+    private static ShardCountChange newChange(Node node, int shards) {
+        ActorSystem system = node.system().classicSystem();
+        return new ShardCountChange(
+                system, () -> StoreReaders.openView(system), EntityJournals.of(system), "home", List.of(), shards);
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.muster.sharding.startup;
 
 import java.util.Collection;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -11,14 +12,17 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The settings that the data in a store was written with. Each value belongs to a scope, which is an entity type or the
- * log of durable keys, so applications with different types can share a store. The stored form has one line for each
- * value, {@code scope key=value}. Unknown keys are preserved.
+ * The settings that the data in a store was written with. Each value belongs to a scope, which is an entity type, a
+ * cluster or the log of durable keys, so applications with different types can share a store. The stored form has one
+ * line for each value, {@code scope key=value}. Unknown keys are preserved.
  *
  * @param values keyed by the scope and the key, separated by a space
  */
 record SettingsRecord(SortedMap<String, String> values) {
     static final SettingsRecord EMPTY = new SettingsRecord(Collections.emptySortedMap());
+
+    private static final String CLUSTER_RECORD = "cluster-record";
+    private static final String UNUSED = "unused";
 
     SettingsRecord {
         values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
@@ -53,6 +57,24 @@ record SettingsRecord(SortedMap<String, String> values) {
             }
         });
         return scopes;
+    }
+
+    /**
+     * Records whether a cluster maintains its cluster record. One that has stopped doing so leaves a record without
+     * members behind, which looks like that of a stopped cluster.
+     */
+    SettingsRecord withClusterRecordUse(String clusterName, boolean isUsed) {
+        String scope = scopeOfCluster(clusterName);
+        return isUsed ? withValuesOf(EMPTY, List.of(scope), CLUSTER_RECORD) : with(scope, CLUSTER_RECORD, UNUSED);
+    }
+
+    boolean isClusterRecordUnused(String clusterName) {
+        return get(scopeOfCluster(clusterName), CLUSTER_RECORD).equals(Optional.of(UNUSED));
+    }
+
+    /** The name of an entity type never contains a colon. */
+    private static String scopeOfCluster(String clusterName) {
+        return "muster:cluster:" + clusterName;
     }
 
     String toText() {

@@ -38,6 +38,9 @@ public final class ShardCountChange {
     private final SettingsRecord original;
     private final SortedSet<String> types = new TreeSet<>();
 
+    /** What the markers have replaced. It differs from the original if another run has written in between. */
+    private SettingsRecord beforeMarkers = SettingsRecord.EMPTY;
+
     /**
      * What the store holds for one entity type.
      *
@@ -86,7 +89,13 @@ public final class ShardCountChange {
         types.addAll(unrecordedTypes);
         types.addAll(original.scopesWith(HOSTED_BY, clusterName::equals));
         if (types.isEmpty()) {
+            List<String> others = original.scopesWith(HOSTED_BY, owner -> !owner.isEmpty()).stream()
+                    .flatMap(type -> original.get(type, HOSTED_BY).stream())
+                    .distinct()
+                    .sorted()
+                    .toList();
             throw new IllegalArgumentException("the store records no entity types for the cluster " + clusterName
+                    + (others.isEmpty() ? "" : ", only for " + String.join(" and ", others))
                     + "; check the spelling. If an earlier version of Muster wrote the store, first start and stop one"
                     + " node of this version with the old number of shards");
         }
@@ -96,6 +105,11 @@ public final class ShardCountChange {
     /** Returns whether every type is already stored with the new number of shards. */
     public boolean isComplete() {
         return isComplete(original);
+    }
+
+    /** Returns whether the node that started last has downing settings under which no members are recorded. */
+    public boolean isClusterRecordUnused() {
+        return original.isClusterRecordUnused(clusterName);
     }
 
     /** Counts what each type stores per shard. It writes nothing, so it can run next to a live cluster. */
@@ -170,6 +184,10 @@ public final class ShardCountChange {
     }
 
     private SettingsRecord withMarkers(SettingsRecord record) {
+        // A write that has failed may still have taken effect, and is then retried on its own result.
+        if (!hasOwnMarkers(record)) {
+            beforeMarkers = record;
+        }
         SettingsRecord next = record;
         for (String type : types) {
             next = next.with(type, SHARDS, new ReshardMarker(shardLimit(record, type), runId).toText());
@@ -181,7 +199,7 @@ public final class ShardCountChange {
     }
 
     private SettingsRecord withoutOwnMarkers(SettingsRecord record) {
-        return hasOwnMarkers(record) ? record.withValuesOf(original, types, SHARDS) : record;
+        return hasOwnMarkers(record) ? record.withValuesOf(beforeMarkers, types, SHARDS) : record;
     }
 
     private SettingsRecord withNewCount(SettingsRecord record) {

@@ -167,9 +167,10 @@ public final class StoreChecks {
      * Completes the checks, and records the settings of this node.
      *
      * @param contract the contract now that the node is up
+     * @param usesClusterRecord whether the members of this cluster are listed in its cluster record
      * @throws StartupRejectedException if a check fails
      */
-    public void checkAfterJoin(ReleaseContract contract) {
+    public void checkAfterJoin(ReleaseContract contract, boolean usesClusterRecord) {
         SettingsRecord record = settingsStore.read();
         requireNoUnfinishedReshard(record);
         // A type that the contract's release does not host has been dropped if no member hosts it either.
@@ -187,7 +188,8 @@ public final class StoreChecks {
         }
         settingsStore.update(found -> {
             requireSameSettings(found);
-            SettingsRecord next = withLocalSettings(withLocalTypes(found));
+            SettingsRecord next =
+                    withLocalSettings(withLocalTypes(found)).withClusterRecordUse(clusterName, usesClusterRecord);
             for (String type : unhosted) {
                 // Later starts need not examine a type that was dropped with nothing pending.
                 next = isHostedByMember(type) ? next : next.with(type, HOSTED_BY, "");
