@@ -4,11 +4,14 @@ import dev.muster.membership.ContactPoint;
 import dev.muster.runtime.StartFailure;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
@@ -23,7 +26,11 @@ import org.jspecify.annotations.Nullable;
  * join, for a node that skips this handshake. Thread safe.
  */
 final class JoinHandshake {
-    static final Duration REQUEST_TIMEOUT = Duration.ofMillis(500);
+    /** Short, because a request to a node that is still starting is lost. */
+    private static final Duration RESEND_INTERVAL = Duration.ofMillis(500);
+
+    /** Long, because the other node looks up the marker in its store, which may be far away or busy. */
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(15);
 
     private final ActorSystem system;
     private final Hello.Response localResponse;
@@ -45,7 +52,8 @@ final class JoinHandshake {
     /**
      * Sends a request to a contact point, unless it has already responded.
      *
-     * @return a stage that always completes normally, after about {@link #REQUEST_TIMEOUT} at the latest
+     * @return a stage that always completes normally: after the response, or when it is time to send the request again.
+     *     A response that arrives later still counts.
      */
     CompletionStage<Void> sendHello(ContactPoint contact) {
         if (responded.contains(contact)) {
@@ -53,11 +61,14 @@ final class JoinHandshake {
         }
         Address self = ((ExtendedActorSystem) system).provider().getDefaultAddress();
         Address address = new Address(self.protocol(), self.system(), contact.host(), contact.port());
-        return Patterns.ask(system.actorSelection(address + "/system/" + HelloActor.NAME), request, REQUEST_TIMEOUT)
-                .handle((response, failure) -> {
+        return Patterns.ask(system.actorSelection(address + "/system/" + HelloActor.NAME), request, RESPONSE_TIMEOUT)
+                .<Void>handle((response, failure) -> {
                     onResponse(contact, response);
                     return null;
-                });
+                })
+                .toCompletableFuture()
+                .copy()
+                .completeOnTimeout(null, RESEND_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void onResponse(ContactPoint contact, @Nullable Object response) {
@@ -110,14 +121,21 @@ final class JoinHandshake {
     private final class HelloActor extends AbstractActor {
         static final String NAME = "muster-hello";
 
+        /** Repeated requests share one lookup. Otherwise they would queue up in a slow store and block it. */
+        private final Map<String, CompletableFuture<Hello.MarkerStatus>> lookups = new HashMap<>();
+
         @Override
         public Receive createReceive() {
             return receiveBuilder().match(Hello.Request.class, this::onRequest).build();
         }
 
         private void onRequest(Hello.Request received) {
+            lookups.values().removeIf(CompletableFuture::isDone);
+            CompletableFuture<Hello.MarkerStatus> lookup = lookups.computeIfAbsent(
+                    received.marker(),
+                    marker -> journalVerifier.findMarker(marker).toCompletableFuture());
             Patterns.pipe(
-                            journalVerifier.findMarker(received.marker()).thenApply(localResponse::withMarkerStatus),
+                            lookup.thenApply(localResponse::withMarkerStatus),
                             getContext().getDispatcher())
                     .to(getSender(), getSelf());
         }
