@@ -2,8 +2,10 @@ package dev.muster.membership.swim;
 
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Contact points are pinged whenever no reachable node is known at their address. This heals a partition
- *       regardless of how long it lasted.
+ *       regardless of how long it lasted. An address whose node was removed over a minute ago is pinged less often.
  *   <li>Members of the Pekko cluster that SWIM has not seen yet are pinged with exponential backoff.
  *   <li>Unknown nodes that were mentioned in gossip are pinged at most ten times.
  * </ul>
@@ -34,6 +36,15 @@ final class PeerLocator {
     private static final int MAX_PINGS_PER_UNKNOWN_NODE = 10;
     private static final int MAX_BACKOFF_DOUBLINGS = 6;
 
+    private static final long VACATED_AFTER_NANOS = Duration.ofMinutes(1).toNanos();
+
+    /**
+     * Once Artery has been connected to an address, it queues frames for it while it reconnects, and discards only one
+     * per attempt. Attempts are about six seconds apart, so more frequent pings would pile up in the heap for hours.
+     */
+    private static final long VACATED_PING_INTERVAL_NANOS =
+            Duration.ofSeconds(10).toNanos();
+
     /**
      * A ping that has not been acknowledged yet.
      *
@@ -48,6 +59,11 @@ final class PeerLocator {
 
     private final SwimState state;
     private final List<NodeId> contactPoints = new ArrayList<>();
+
+    /** For each contact point that has had a node, when the member table last contained one. */
+    private final Map<NodeId, Long> lastOccupiedNanos = new HashMap<>();
+
+    private final Map<NodeId, Long> lastContactPingNanos = new HashMap<>();
     private final Set<NodeId> clusterMembers = new LinkedHashSet<>();
     private final Map<NodeId, RetryState> missingMembers = new LinkedHashMap<>();
     private final Map<NodeId, Integer> unknownNodes = new LinkedHashMap<>();
@@ -73,6 +89,8 @@ final class PeerLocator {
                 .sorted()
                 .limit(MAX_ENTRIES)
                 .forEach(contactPoints::add);
+        lastOccupiedNanos.keySet().retainAll(contactPoints);
+        lastContactPingNanos.keySet().retainAll(contactPoints);
         nextRoundNanos = nowNanos;
     }
 
@@ -135,11 +153,24 @@ final class PeerLocator {
         for (int tries = contactPoints.size(); tries > 0 && pings < MAX_PINGS_PER_PERIOD; tries--) {
             NodeId contact = contactPoints.get(nextContactIndex++ % contactPoints.size());
             MemberState current = state.table.findByAddress(contact);
-            if (current == null || current.status() == Status.UNREACHABLE) {
+            if (current != null) {
+                lastOccupiedNanos.put(contact, nowNanos);
+            }
+            if (current == null ? isContactPingDue(nowNanos, contact) : current.status() == Status.UNREACHABLE) {
                 ping(contact, contact);
+                lastContactPingNanos.put(contact, nowNanos);
                 pings++;
             }
         }
+    }
+
+    private boolean isContactPingDue(long nowNanos, NodeId contact) {
+        Long occupiedNanos = lastOccupiedNanos.get(contact);
+        Long pingNanos = lastContactPingNanos.get(contact);
+        return occupiedNanos == null
+                || pingNanos == null
+                || nowNanos - occupiedNanos < VACATED_AFTER_NANOS
+                || nowNanos - pingNanos >= VACATED_PING_INTERVAL_NANOS;
     }
 
     private boolean isKnownOrTombstoned(NodeId node) {

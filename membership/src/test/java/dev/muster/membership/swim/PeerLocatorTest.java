@@ -97,6 +97,23 @@ class PeerLocatorTest {
     }
 
     @Test
+    void pings_a_contact_point_every_ten_seconds_once_its_node_has_been_gone_for_a_minute() {
+        node.among(3, 4);
+        seek(2, 3);
+        node.run(PERIOD.multipliedBy(3));
+        node.hear(4, alive(3).withFinalStatus(Status.REMOVED));
+        node.run(Duration.ofMinutes(1));
+        node.forget();
+
+        node.run(Duration.ofSeconds(100));
+
+        assertThat(pingsOf(3)).isBetween(9L, 10L);
+        assertThat(pingsOf(2))
+                .as("pings of an address that never had a node")
+                .isEqualTo(Duration.ofSeconds(100).dividedBy(PERIOD));
+    }
+
+    @Test
     void ignores_its_own_address_as_a_contact_point() {
         seek(OWN);
         node.run(PERIOD.multipliedBy(3));
