@@ -31,7 +31,7 @@ record ClusterSettings(
         long seed,
         Path directory,
         @Nullable ClusterSchema schema) {
-    private static final int MAX_NODES = 16;
+    private static final int MAX_NODES = 32;
 
     ClusterSettings {
         if (nodes < 1 || nodes > MAX_NODES) {

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ClusterExtension.class)
 public @interface ClusterTest {
     /**
-     * The number of nodes started before the test, from 1 to 16. They are named {@code n1}, {@code n2} and so on. The
+     * The number of nodes started before the test, from 1 to 32. They are named {@code n1}, {@code n2} and so on. The
      * default is 3.
      */
     int nodes() default 3;

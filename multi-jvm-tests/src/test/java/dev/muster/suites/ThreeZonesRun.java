@@ -26,9 +26,6 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
-import org.apache.pekko.actor.Address;
-import org.apache.pekko.cluster.Member;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
@@ -56,13 +53,16 @@ class ThreeZonesRun {
     /** Enough counters to have some in every zone. */
     private static final int COUNTERS = 64;
 
+    /** This JVM forwards all packets, so a load that saturates the machine would also throttle the network. */
+    private static final Duration BATCH_PAUSE = Duration.ofSeconds(5);
+
     private static final int MAX_STARTS = 3;
 
     private Cluster cluster;
     private ReplicatedPostgresql store;
     private TransferClients transfers;
     private Load load;
-    private long increments;
+    private KeyedCounters counters;
 
     private enum Zone {
         A("n1", "n4"),
@@ -113,10 +113,11 @@ class ThreeZonesRun {
     void loses_nothing_when_each_zone_and_then_single_links_are_cut(Cluster testCluster, History history) {
         PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
         cluster = testCluster;
+        counters = new KeyedCounters(cluster, COUNTERS);
         try (ReplicatedPostgresql servers = startStore()) {
             store = servers;
             startNodes();
-            try (TransferClients clients = new TransferClients(cluster)) {
+            try (TransferClients clients = new TransferClients(cluster, BATCH_PAUSE)) {
                 transfers = clients;
                 try (Load ledgerLoad = Load.begin(history, cluster.nodes())) {
                     load = ledgerLoad;
@@ -153,7 +154,7 @@ class ThreeZonesRun {
         cluster.usePostgresql(store.url());
         cluster.startInitialNodes();
         cluster.awaitAllUp();
-        incrementCounters(cluster.node("n1"));
+        counters.increment(cluster.node("n1"));
         reportWriteLatency();
     }
 
@@ -169,7 +170,7 @@ class ThreeZonesRun {
         if (hasPrimary) {
             failOver(cut, cutNanos);
         }
-        incrementCounters(survivors.get(0));
+        counters.increment(survivors.get(0));
         reportSince(cutNanos, "zone " + zone + " with " + contents + " is cut off; all counters accept writes");
 
         requireProgressOf(survivors);
@@ -202,7 +203,7 @@ class ThreeZonesRun {
                 Cluster.PATIENCE,
                 view -> view.isExactly(nodesExcept(nodesIn(left))) || view.isExactly(nodesExcept(nodesIn(right))));
         boolean isLeftLost = observer.view().orElseThrow().isExactly(nodesExcept(nodesIn(left)));
-        incrementCounters(nodesIn(isLeftLost ? right : left).get(0));
+        counters.increment(nodesIn(isLeftLost ? right : left).get(0));
         reportSince(cutNanos, "the link " + left + "-" + right + " is cut; all counters accept writes");
 
         List<ClusterNode> lost = nodesIn(isLeftLost ? left : right);
@@ -242,7 +243,7 @@ class ThreeZonesRun {
         cluster.awaitAllUp();
         lost.forEach(transfers::startClient);
         load.use(cluster.nodes());
-        incrementCounters(lost.get(0));
+        counters.increment(lost.get(0));
         awaitProgress();
     }
 
@@ -263,28 +264,6 @@ class ThreeZonesRun {
     private void awaitProgress() {
         transfers.awaitProgress();
         load.awaitAcknowledged(cluster, 50);
-    }
-
-    /** Increments every counter with one idempotency key, and requires that each has counted every key once. */
-    private void incrementCounters(ClusterNode client) {
-        long expected = ++increments;
-        cluster.await(
-                "every counter accepts increment " + expected,
-                Cluster.PATIENCE,
-                () -> !incrementAll(client, expected).isEmpty());
-        assertThat(incrementAll(client, expected)).containsOnly(expected);
-    }
-
-    private static List<Long> incrementAll(ClusterNode client, long number) {
-        return client.call(node -> IntStream.range(0, COUNTERS)
-                .mapToObj(id -> node.entity(Counter.class, "c" + id)
-                        .once("increment-" + number)
-                        .ask(new Counter.Add(1), Duration.ofMinutes(1))
-                        .toCompletableFuture())
-                .toList()
-                .stream()
-                .map(CompletableFuture::join)
-                .toList());
     }
 
     /** Also proves that the delay is in effect, because a commit must reach another zone. */
@@ -310,24 +289,8 @@ class ThreeZonesRun {
         return Zone.values()[store.primaryIndex()];
     }
 
-    /** The shard coordinators run on the oldest member. */
     private Zone coordinatorZone() {
-        String address = cluster.node("n1").call(ThreeZonesRun::oldestAddress);
-        return cluster.nodes().stream()
-                .filter(node -> node.address().equals(address))
-                .map(node -> Zone.of(node.name()))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    private static String oldestAddress(Node node) {
-        Iterable<Member> members =
-                org.apache.pekko.cluster.Cluster.get(node.system()).state().getMembers();
-        Address oldest = StreamSupport.stream(members.spliterator(), false)
-                .min(Member.ageOrdering())
-                .orElseThrow()
-                .address();
-        return oldest.getHost().orElseThrow() + ":" + oldest.getPort().orElseThrow();
+        return Zone.of(OldestMember.of(cluster).name());
     }
 
     private List<ClusterNode> nodesIn(Zone zone) {

@@ -13,10 +13,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
- * Sends the transfers of {@link TransferAudit} through every node without a pause. Each has an idempotency key. A
+ * Sends the transfers of {@link TransferAudit} through every node, in batches. Each has an idempotency key. A
  * transfer that fails is repeated only by {@link #finish}, so that an audit can tell whether an acknowledged one was
  * lost.
  */
@@ -27,6 +28,7 @@ final class TransferClients implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(12);
 
     private final Cluster cluster;
+    private final Duration pause;
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final Map<ClusterNode, CompletableFuture<Void>> clients = new LinkedHashMap<>();
     private final AtomicInteger nextId = new AtomicInteger();
@@ -35,7 +37,13 @@ final class TransferClients implements AutoCloseable {
     private volatile boolean isStopped;
 
     TransferClients(Cluster cluster) {
+        this(cluster, Duration.ZERO);
+    }
+
+    /** Creates clients that each wait for {@code pause} between two batches. */
+    TransferClients(Cluster cluster, Duration pause) {
         this.cluster = cluster;
+        this.pause = pause;
         cluster.nodes().forEach(this::startClient);
     }
 
@@ -110,6 +118,7 @@ final class TransferClients implements AutoCloseable {
         while (!isStopped && !client.isTerminated()) {
             int firstId = nextId.getAndAdd(BATCH_SIZE);
             send(client, IntStream.range(firstId, firstId + BATCH_SIZE).boxed().toList());
+            LockSupport.parkNanos(pause.toNanos());
         }
     }
 

@@ -162,6 +162,6 @@ class FailureReportIT {
     void rejects_a_node_count_out_of_range() {
         Throwable failure = LaunchedTests.of(NoNodes.class, THROUGH_STALLS).failure();
 
-        assertThat(failure).hasMessageContaining("nodes of @ClusterTest must be 1 to 16, was 0");
+        assertThat(failure).hasMessageContaining("nodes of @ClusterTest must be 1 to 32, was 0");
     }
 }

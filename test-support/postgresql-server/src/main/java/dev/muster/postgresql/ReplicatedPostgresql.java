@@ -96,9 +96,20 @@ public final class ReplicatedPostgresql implements AutoCloseable {
                 server.start();
             }
         }
+        // The query sleeps, because starting psql in a tight loop would take a whole processor.
         String allStreaming = "count(DISTINCT client_addr) = " + (servers.size() - 1)
-                + " FROM pg_stat_replication WHERE state = 'streaming' AND sync_state = 'quorum'";
-        primary.running().await("all standbys to stream", () -> primary.isTrue(allStreaming));
+                + " FROM pg_sleep(0.5), pg_stat_replication WHERE state = 'streaming' AND sync_state = 'quorum'";
+        try {
+            primary.running().await("all standbys to stream", () -> primary.isTrue(allStreaming));
+        } catch (IllegalStateException timeout) {
+            throw new IllegalStateException(
+                    "Not all standbys are streaming:\n"
+                            + primary.query("SELECT client_addr, state, sync_state, write_lag FROM pg_stat_replication")
+                            + runningStandbys().stream()
+                                    .map(standby -> "\n" + standby.running().log())
+                                    .collect(joining()),
+                    timeout);
+        }
     }
 
     /** Stops all servers and deletes their data. */
