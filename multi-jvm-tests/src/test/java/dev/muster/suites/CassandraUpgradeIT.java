@@ -2,6 +2,8 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.datastax.oss.driver.api.core.CqlSession;
+import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.runtime.Node;
@@ -47,6 +49,13 @@ class CassandraUpgradeIT {
         FormerMuster.unpack(FormerMuster.LATEST);
         Views.clear("cassandra_rolled", "cassandra_killed");
         Files.deleteIfExists(KEYSPACE_CREATED);
+        // A rerun must not find the data of the failed attempt.
+        try (CqlSession session = OnCassandra.connect()) {
+            for (String keyspace : List.of("from_oldest", "from_latest", "work_killed", "work_rolled")) {
+                session.execute(SimpleStatement.newInstance("DROP KEYSPACE IF EXISTS " + keyspace)
+                        .setTimeout(Cluster.PATIENCE));
+            }
+        }
     }
 
     @AfterEach

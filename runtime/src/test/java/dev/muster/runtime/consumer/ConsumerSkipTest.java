@@ -182,7 +182,8 @@ class ConsumerSkipTest {
                     .pollInSameThread()
                     .until(
                             report,
-                            latest -> latest.waitingSince().isEmpty()
+                            latest -> calls.size() > 1
+                                    && latest.waitingSince().isEmpty()
                                     && latest.failure().isEmpty());
             assertThat(calls).containsExactly(1L, 2L);
         }

@@ -228,7 +228,9 @@ class ApiServerLimitsTest {
 
         assertThat(idle.readToEnd()).isEmpty();
         assertThat(watcher.readToEnd()).endsWith("0\r\n\r\n");
-        assertThatThrownBy(() -> new RawClient(address)).isInstanceOf(ConnectException.class);
+        await().atMost(PATIENCE)
+                .untilAsserted(() ->
+                        assertThatThrownBy(() -> new RawClient(address).close()).isInstanceOf(ConnectException.class));
         opened.complete("open");
         RawClient.Response last = waiter.read();
         assertThat(last.summary()).isEqualTo("200 \"open\"");
