@@ -49,15 +49,14 @@ class LargeClusterRun {
     private static final Duration IDLE_MEASUREMENT = Duration.ofSeconds(30);
 
     /** With the timings of the {@code lan} profile, two processors are saturated by about 14 idle nodes. */
-    private static final Map<String, String> SLOW_TIMINGS = Map.of(
-            "muster.downing.wan.lease", "20 s",
-"pekko.scheduler.tick-duration", "100 ms",
-"pekko.actor.default-dispatcher.fork-join-executor.parallelism-min", "2",
-"pekko.actor.internal-dispatcher.fork-join-executor.parallelism-min", "2",
-"pekko.cluster.failure-detector.monitored-by-nr-of-members", "3",
-
-            "pekko.cluster.failure-detector.heartbeat-interval", "2 s",
-            "pekko.remote.artery.advanced.inject-handshake-interval", "10 s");
+    private static final Map<String, String> SLOW_TIMINGS = Map.ofEntries(
+            Map.entry("muster.downing.wan.lease", "20 s"),
+            Map.entry("pekko.scheduler.tick-duration", "100 ms"),
+            Map.entry("pekko.actor.default-dispatcher.fork-join-executor.parallelism-min", "2"),
+            Map.entry("pekko.actor.internal-dispatcher.fork-join-executor.parallelism-min", "2"),
+            Map.entry("pekko.cluster.failure-detector.monitored-by-nr-of-members", "3"),
+            Map.entry("pekko.cluster.failure-detector.heartbeat-interval", "2 s"),
+            Map.entry("pekko.remote.artery.advanced.inject-handshake-interval", "10 s"));
 
     private PostgresqlServer store;
     private Cluster cluster;
@@ -68,7 +67,8 @@ class LargeClusterRun {
         public void prepare(String name, Node.Builder node) {
             new ActivationTracker().prepare(name, node);
             node.profile(Profile.WAN)
-                    .settings(SLOW_TIMINGS).joinTimeout(Cluster.PATIENCE)
+                    .settings(SLOW_TIMINGS)
+                    .joinTimeout(Cluster.PATIENCE)
                     .shards(SHARDS)
                     .entity(Counter.class, Counter::new)
                     .entity(Ledger.class, Ledger::new);
