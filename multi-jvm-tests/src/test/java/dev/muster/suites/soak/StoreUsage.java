@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/* The size of the shop's store, in three parts that grow differently.
+/**
+ * The size of the shop's store, in three parts that grow differently.
  *
  * <p>An erased entity leaves a few small rows for good: its id, which fences former owners, the log entry that tells
  * consumers about the gap, and the position up to which its events were forwarded. A shard's wake-up schedule grows by a
