@@ -54,7 +54,7 @@ class ThreeZonesRun {
     private static final int COUNTERS = 64;
 
     /** This JVM forwards all packets, so a load that saturates the machine would also throttle the network. */
-    private static final Duration BATCH_PAUSE = Duration.ofSeconds(5);
+    private static final Duration BATCH_PAUSE = Duration.ofSeconds(8);
 
     private static final int MAX_STARTS = 3;
 

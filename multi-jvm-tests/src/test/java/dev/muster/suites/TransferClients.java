@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
  */
 final class TransferClients implements AutoCloseable {
     private static final int BATCH_SIZE = 20;
+    private static final int REPEATED_AT_ONCE = 100;
 
     /** Longer than the store's timeout, so that an outage that fails a transfer has also failed writes. */
     private static final Duration TIMEOUT = Duration.ofSeconds(12);
@@ -88,14 +89,30 @@ final class TransferClients implements AutoCloseable {
     void finish() {
         isStopped = true;
         clients.values().forEach(CompletableFuture::join);
-        cluster.await("every failed transfer is acknowledged when it is repeated", Cluster.PATIENCE, () -> {
-            BitSet done = acknowledged();
-            List<Integer> failed = IntStream.range(0, started())
-                    .filter(id -> !done.get(id))
-                    .boxed()
-                    .toList();
-            return send(cluster.node("n1"), failed).size() == failed.size();
+        BitSet done = acknowledged();
+        List<Integer> failed = IntStream.range(0, started())
+                .filter(id -> !done.get(id))
+                .boxed()
+                .toList();
+        // A long outage fails thousands of transfers, which would time out again if they were all sent at once.
+        for (int first = 0; first < failed.size(); first += REPEATED_AT_ONCE) {
+            repeat(List.copyOf(failed.subList(first, Math.min(failed.size(), first + REPEATED_AT_ONCE))));
+        }
+    }
+
+    /** A failure makes the call throw, so that a timeout of the wait reports its cause. */
+    private void repeat(List<Integer> ids) {
+        cluster.await("failed transfers are acknowledged when they are repeated", Cluster.PATIENCE, () -> {
+            cluster.node("n1")
+                    .run(node -> ids.stream()
+                            .map(id -> transfer(node, id).toCompletableFuture())
+                            .toList()
+                            .forEach(CompletableFuture::join));
+            return true;
         });
+        synchronized (this) {
+            ids.forEach(acknowledged::set);
+        }
     }
 
     /** Sends the transfers with these ids, and returns the ids of those that were acknowledged. */
