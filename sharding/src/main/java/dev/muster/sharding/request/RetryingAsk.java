@@ -1,7 +1,6 @@
 package dev.muster.sharding.request;
 
 import dev.muster.sharding.AskTimeout;
-import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestForgotten;
@@ -114,12 +113,12 @@ public final class RetryingAsk<R> {
 
     /**
      * Returns whether the entity has answered for the key, and not only for one attempt. A key from the future is
-     * refused without a stored reply, so an earlier attempt that arrives late could still run.
+     * refused without a stored reply, so an earlier attempt that arrives late could still run. An entity that has failed
+     * may not even have read its stored replies.
      */
     private static boolean coversEarlierAttempts(Throwable failure) {
         return (failure instanceof RequestRejected && KeyRefusal.of(failure) != KeyRefusal.FROM_THE_FUTURE)
-                || failure instanceof RequestForgotten
-                || failure instanceof EntityFailed;
+                || failure instanceof RequestForgotten;
     }
 
     private static boolean isRetryable(Throwable failure) {

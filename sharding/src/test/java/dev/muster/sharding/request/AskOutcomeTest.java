@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
+import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestForgotten;
@@ -59,6 +60,7 @@ class AskOutcomeTest {
         return List.of(
                 new NotOwner("blocked" + ReplyStatus.OVERTAKEN_SUFFIX),
                 new UnserializableMessage("the new owner cannot decode it"),
+                new EntityFailed("could not start: the store is unreachable"),
                 KeyRefusal.toException(KeyRefusal.FROM_THE_FUTURE.toReply("too early")));
     }
 
