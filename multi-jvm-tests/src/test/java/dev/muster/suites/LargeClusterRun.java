@@ -2,6 +2,7 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.Profile;
@@ -65,9 +66,11 @@ class LargeClusterRun {
     static final class Setup implements NodeSetup {
         @Override
         public void prepare(String name, Node.Builder node) {
+            // Unlike the builder's settings, system properties override the profile's values for Pekko.
+            SLOW_TIMINGS.forEach(System::setProperty);
+            ConfigFactory.invalidateCaches();
             new ActivationTracker().prepare(name, node);
             node.profile(Profile.WAN)
-                    .settings(SLOW_TIMINGS)
                     .joinTimeout(Cluster.PATIENCE)
                     .shards(SHARDS)
                     .entity(Counter.class, Counter::new)
@@ -141,7 +144,7 @@ class LargeClusterRun {
 
     private static int hostedShards(Node node) {
         return (int) node.shards(Counter.class).stream()
-                .filter(shard -> node.self().node().equals(shard.owner()))
+                .filter(shard -> shard.epoch() > 0)
                 .count();
     }
 
