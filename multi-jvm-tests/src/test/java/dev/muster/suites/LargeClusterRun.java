@@ -52,6 +52,7 @@ class LargeClusterRun {
     /** With the timings of the {@code lan} profile, two processors are saturated by about 14 idle nodes. */
     private static final Map<String, String> SLOW_TIMINGS = Map.ofEntries(
             Map.entry("muster.downing.wan.lease", "20 s"),
+            Map.entry("pekko.remote.artery.bind.bind-timeout", "60 s"),
             Map.entry("pekko.scheduler.tick-duration", "100 ms"),
             Map.entry("pekko.actor.default-dispatcher.fork-join-executor.parallelism-min", "2"),
             Map.entry("pekko.actor.internal-dispatcher.fork-join-executor.parallelism-min", "2"),
