@@ -7,6 +7,7 @@ import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.runtime.Node;
+import dev.muster.suites.WorkInFlight.Repeats;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
@@ -94,7 +95,7 @@ class CassandraUpgradeIT {
     void work_in_flight_finishes_once_from_the_keyspace_of_a_killed_cluster(Cluster cluster) throws IOException {
         forbidSchemaChanges(cluster);
 
-        UpgradeInFlightIT.requireFinishedAfterKill(cluster);
+        UpgradeInFlightIT.requireFinishedAfterKill(cluster, Repeats.LAST_WRITE_OF_EACH_ENTITY);
     }
 
     @Test
@@ -106,7 +107,7 @@ class CassandraUpgradeIT {
     void consumers_see_every_event_while_former_nodes_serve_beside_current_ones(Cluster cluster) throws IOException {
         forbidSchemaChanges(cluster);
 
-        UpgradeInFlightIT.requireFinishedAfterRollingUpgrade(cluster);
+        UpgradeInFlightIT.requireFinishedAfterRollingUpgrade(cluster, Repeats.LAST_WRITE_OF_EACH_ENTITY);
     }
 
     private static void requireOpensWhole(Cluster cluster) throws IOException {

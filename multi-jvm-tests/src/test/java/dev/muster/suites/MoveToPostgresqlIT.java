@@ -61,7 +61,7 @@ class MoveToPostgresqlIT {
     void work_in_flight_finishes_once_after_the_store_is_copied(Cluster cluster) throws IOException {
         cluster.awaitAllUp();
         ClusterNode first = cluster.node("n1");
-        WorkInFlight work = new WorkInFlight(cluster);
+        WorkInFlight work = new WorkInFlight(cluster, WorkInFlight.Repeats.NONE);
         long formerToken = acquireLock(first);
         first.run(MoveToPostgresqlIT::eraseAnEntityAndStoreAKey);
         work.add(first);

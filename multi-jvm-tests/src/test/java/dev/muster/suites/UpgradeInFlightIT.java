@@ -2,6 +2,7 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.suites.WorkInFlight.Repeats;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
@@ -36,14 +37,14 @@ class UpgradeInFlightIT {
             release = FormerMuster.LATEST,
             jvmFlags = {VIEWS + "rolled", DowningFlags.LATE, DowningFlags.PATIENT})
     void work_in_flight_finishes_once_after_a_rolling_upgrade(Cluster cluster) {
-        requireFinishedAfterRollingUpgrade(cluster);
+        requireFinishedAfterRollingUpgrade(cluster, Repeats.NONE);
     }
 
-    static void requireFinishedAfterRollingUpgrade(Cluster cluster) {
+    static void requireFinishedAfterRollingUpgrade(Cluster cluster, Repeats repeats) {
         cluster.awaitAllUp();
         ClusterNode n1 = cluster.node("n1");
         ClusterNode n2 = cluster.node("n2");
-        WorkInFlight work = new WorkInFlight(cluster);
+        WorkInFlight work = new WorkInFlight(cluster, repeats);
         long formerToken = acquireLock(n1);
         work.add(n1);
 
@@ -68,13 +69,13 @@ class UpgradeInFlightIT {
             release = FormerMuster.LATEST,
             jvmFlags = VIEWS + "killed")
     void work_in_flight_finishes_once_from_the_store_of_a_killed_cluster(Cluster cluster) {
-        requireFinishedAfterKill(cluster);
+        requireFinishedAfterKill(cluster, Repeats.NONE);
     }
 
-    static void requireFinishedAfterKill(Cluster cluster) {
+    static void requireFinishedAfterKill(Cluster cluster, Repeats repeats) {
         cluster.awaitAllUp();
         ClusterNode node = cluster.node("n1");
-        WorkInFlight work = new WorkInFlight(cluster);
+        WorkInFlight work = new WorkInFlight(cluster, repeats);
         long formerToken = acquireLock(node);
         work.add(node);
 
@@ -97,7 +98,7 @@ class UpgradeInFlightIT {
         cluster.awaitAllUp();
         ClusterNode n1 = cluster.node("n1");
         ClusterNode n2 = cluster.node("n2");
-        WorkInFlight work = new WorkInFlight(cluster);
+        WorkInFlight work = new WorkInFlight(cluster, Repeats.NONE);
         work.add(n1);
         replace(cluster, n2, Release.present());
         long presentToken = acquireLock(n2);

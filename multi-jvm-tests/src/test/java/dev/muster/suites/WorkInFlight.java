@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -45,10 +46,18 @@ final class WorkInFlight {
     private static final List<String> CONSUMERS = List.of("notices", "sums", "moves");
 
     private final Cluster cluster;
+    private final Repeats repeats;
     private final List<String> copies = new ArrayList<>();
     private final Map<String, String> workflowsByCallKey = new HashMap<>();
     private long deposits;
     private long depositsBeforeOffsets;
+
+    /** The events that the store's event log may deliver again when a consumer resumes from its offset. */
+    enum Repeats {
+        NONE,
+        /** Cassandra indexes a write twice if the write is slow, or if its entity is recovered before the next one. */
+        LAST_WRITE_OF_EACH_ENTITY
+    }
 
     /** Registers the entities and consumers. The nodes also need the flag {@link Views#NAME}. */
     static final class Setup implements NodeSetup {
@@ -72,8 +81,9 @@ final class WorkInFlight {
         }
     }
 
-    WorkInFlight(Cluster cluster) {
+    WorkInFlight(Cluster cluster, Repeats repeats) {
         this.cluster = cluster;
+        this.repeats = repeats;
     }
 
     /** Starts more work through {@code client}, and returns when all of it is stored and held. */
@@ -185,19 +195,27 @@ final class WorkInFlight {
     private void consumeAllEvents(ClusterNode client) {
         cluster.nodes().forEach(node -> node.run(member -> Setup.NOTICES.clear()));
         onConsumers(client, EventConsumer::resume);
+        // With two deposits, a lost offset repeats more than the last write, so it is noticed on every store.
+        deposit(client);
         deposit(client);
 
         Set<String> expected = new TreeSet<>();
         for (long deposit = depositsBeforeOffsets + 1; deposit <= deposits; deposit++) {
-            for (int purse = 0; purse < PURSES; purse++) {
-                expected.add(notice("order-" + purse, deposit));
-            }
+            expected.addAll(noticesOf(deposit));
         }
         cluster.await(
                 "all new events are consumed", Cluster.PATIENCE, () -> notices().containsAll(expected));
-        assertThat(notices())
-                .as("no event from before the stored offsets is repeated")
-                .isEqualTo(expected);
+        Set<String> delivered = notices();
+        if (repeats == Repeats.LAST_WRITE_OF_EACH_ENTITY) {
+            delivered.removeAll(noticesOf(depositsBeforeOffsets));
+        }
+        assertThat(delivered).as("the consumer continues from its offsets").isEqualTo(expected);
+    }
+
+    private static Set<String> noticesOf(long deposit) {
+        return IntStream.range(0, PURSES)
+                .mapToObj(purse -> notice("order-" + purse, deposit))
+                .collect(Collectors.toSet());
     }
 
     private Set<String> notices() {
