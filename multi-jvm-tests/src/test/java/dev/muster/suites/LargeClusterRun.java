@@ -49,16 +49,26 @@ class LargeClusterRun {
 
     private static final Duration IDLE_MEASUREMENT = Duration.ofSeconds(30);
 
-    /** With the timings of the {@code lan} profile, two processors are saturated by about 14 idle nodes. */
+    /**
+     * With the timings of the {@code lan} profile, two processors are saturated by about 14 idle nodes. These values
+     * reduce the periodic messages and thread wake-ups, and keep retries from adding to the load of a busy machine.
+     */
     private static final Map<String, String> SLOW_TIMINGS = Map.ofEntries(
-            Map.entry("muster.downing.wan.lease", "20 s"),
-            Map.entry("pekko.remote.artery.bind.bind-timeout", "60 s"),
-            Map.entry("pekko.scheduler.tick-duration", "100 ms"),
+            Map.entry("muster.downing.wan.lease", "60 s"),
+            Map.entry("muster.sharding.transport-dispatcher.fork-join-executor.parallelism-min", "2"),
             Map.entry("pekko.actor.default-dispatcher.fork-join-executor.parallelism-min", "2"),
             Map.entry("pekko.actor.internal-dispatcher.fork-join-executor.parallelism-min", "2"),
+            Map.entry("pekko.cluster.failure-detector.heartbeat-interval", "5 s"),
             Map.entry("pekko.cluster.failure-detector.monitored-by-nr-of-members", "3"),
-            Map.entry("pekko.cluster.failure-detector.heartbeat-interval", "2 s"),
-            Map.entry("pekko.remote.artery.advanced.inject-handshake-interval", "10 s"));
+            Map.entry("pekko.cluster.scheduler.tick-duration", "100 ms"),
+            Map.entry("pekko.cluster.sharding.retry-interval", "2 s"),
+            Map.entry("pekko.cluster.sharding.updating-state-timeout", "5 s"),
+            Map.entry("pekko.cluster.sharding.waiting-for-state-timeout", "5 s"),
+            Map.entry("pekko.remote.artery.advanced.handshake-timeout", "60 s"),
+            Map.entry("pekko.remote.artery.advanced.inject-handshake-interval", "60 s"),
+            Map.entry("pekko.remote.artery.advanced.tcp.connection-timeout", "30 s"),
+            Map.entry("pekko.remote.artery.bind.bind-timeout", "60 s"),
+            Map.entry("pekko.scheduler.tick-duration", "100 ms"));
 
     private PostgresqlServer store;
     private Cluster cluster;
