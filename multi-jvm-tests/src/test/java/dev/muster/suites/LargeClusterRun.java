@@ -55,7 +55,7 @@ class LargeClusterRun {
      */
     private static final Map<String, String> SLOW_TIMINGS = Map.ofEntries(
             Map.entry("muster.downing.wan.lease", "60 s"),
-            Map.entry("muster.sharding.transport-dispatcher.fork-join-executor.parallelism-min", "2"),
+            Map.entry("muster.sharding.transport-dispatcher.fork-join-executor.parallelism-min", "3"),
             Map.entry("pekko.actor.default-dispatcher.fork-join-executor.parallelism-min", "2"),
             Map.entry("pekko.actor.internal-dispatcher.fork-join-executor.parallelism-min", "2"),
             Map.entry("pekko.cluster.failure-detector.heartbeat-interval", "5 s"),

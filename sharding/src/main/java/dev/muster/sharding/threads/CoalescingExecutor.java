@@ -41,7 +41,7 @@ final class CoalescingExecutor extends AbstractExecutorService {
     /**
      * Creates an executor that owns {@code pool}.
      *
-     * @param pool must have a thread for each of {@code maxWorkers}, and one for the monitor
+     * @param pool must start each task at once, which takes a thread for each worker and one for the monitor
      */
     CoalescingExecutor(ExecutorService pool, int eagerWorkers, int maxWorkers, Duration checkInterval) {
         this.pool = pool;

@@ -2,16 +2,20 @@ package dev.muster.sharding.threads;
 
 import com.typesafe.config.Config;
 import java.time.Duration;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 import org.apache.pekko.dispatch.DispatcherPrerequisites;
 import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
 import org.apache.pekko.dispatch.ExecutorServiceFactory;
-import org.apache.pekko.dispatch.ForkJoinExecutorConfigurator;
+import org.apache.pekko.dispatch.MonitorableThreadFactory;
 import org.apache.pekko.dispatch.ThreadPoolConfig;
 
 /**
- * Gives a Pekko dispatcher a {@link CoalescingExecutor} on top of the pool that its {@code fork-join-executor} section
- * describes. Pekko loads this class by the name in the dispatcher's {@code executor} setting.
+ * Gives a Pekko dispatcher a {@link CoalescingExecutor} with as many threads as its {@code fork-join-executor} section
+ * specifies. Pekko loads this class by the name in the dispatcher's {@code executor} setting.
+ *
+ * <p>The threads come from a cached thread pool, which starts every task at once. A fork-join pool may leave a task to a
+ * thread that is already running, and the monitor's thread would never get to it.
  */
 public final class CoalescingExecutorConfigurator extends ExecutorServiceConfigurator {
     /** Waking a second thread pays off only if a processor is likely to be free for it. */
@@ -19,7 +23,6 @@ public final class CoalescingExecutorConfigurator extends ExecutorServiceConfigu
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(1);
 
-    private final ForkJoinExecutorConfigurator forkJoin;
     private final int maxWorkers;
 
     public CoalescingExecutorConfigurator(Config config, DispatcherPrerequisites prerequisites) {
@@ -31,15 +34,17 @@ public final class CoalescingExecutorConfigurator extends ExecutorServiceConfigu
             throw new IllegalArgumentException(
                     config.getString("id") + ".fork-join-executor must have at least 2 threads, was " + threads);
         }
-        this.forkJoin = new ForkJoinExecutorConfigurator(pool, prerequisites);
         this.maxWorkers = threads - 1; // One thread runs the monitor.
     }
 
     @Override
     public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threadFactory) {
-        ExecutorServiceFactory pools = forkJoin.createExecutorServiceFactory(id, threadFactory);
+        ThreadFactory threads = threadFactory instanceof MonitorableThreadFactory pekkoThreads
+                ? pekkoThreads.withName(pekkoThreads.name() + "-" + id)
+                : threadFactory;
         int processors = Runtime.getRuntime().availableProcessors();
         int eagerWorkers = Math.min(maxWorkers, Math.max(1, processors / PROCESSORS_PER_EAGER_WORKER));
-        return () -> new CoalescingExecutor(pools.createExecutorService(), eagerWorkers, maxWorkers, CHECK_INTERVAL);
+        return () -> new CoalescingExecutor(
+                Executors.newCachedThreadPool(threads), eagerWorkers, maxWorkers, CHECK_INTERVAL);
     }
 }

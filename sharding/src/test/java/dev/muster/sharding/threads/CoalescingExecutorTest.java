@@ -3,14 +3,15 @@ package dev.muster.sharding.threads;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.ThreadPoolExecutor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -24,11 +25,11 @@ class CoalescingExecutorTest {
 
     private final CompletableFuture<Throwable> uncaught = new CompletableFuture<>();
     private final Semaphore blocker = new Semaphore(0);
-    private final ForkJoinPool pool = new ForkJoinPool(
-            MAX_WORKERS + 1,
-            ForkJoinPool.defaultForkJoinWorkerThreadFactory,
-            (thread, thrown) -> uncaught.complete(thrown),
-            /* asyncMode= */ true);
+    private final ThreadPoolExecutor pool = (ThreadPoolExecutor) Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task);
+        thread.setUncaughtExceptionHandler((failed, thrown) -> uncaught.complete(thrown));
+        return thread;
+    });
 
     @AfterEach
     void stop() {
@@ -57,7 +58,7 @@ class CoalescingExecutorTest {
         for (int round = 0; round < 5_000; round++) {
             executor.execute(done::release);
 
-            assertThat(spinUntilAcquired(done)).as("round %d", round).isTrue();
+            assertThat(Spinning.acquire(done)).as("round %d", round).isTrue();
         }
     }
 
@@ -106,7 +107,7 @@ class CoalescingExecutorTest {
 
         blocker.release(MAX_WORKERS);
 
-        assertThat(pool.awaitQuiescence(30, SECONDS)).isTrue();
+        await().atMost(30, SECONDS).until(() -> pool.getActiveCount() == 0);
     }
 
     @Test
@@ -130,19 +131,5 @@ class CoalescingExecutorTest {
             }
             blocker.acquireUninterruptibly();
         });
-    }
-
-    /** Spins at first, so that the caller's next task races with the end of the worker. */
-    private static boolean spinUntilAcquired(Semaphore semaphore) {
-        long deadlineNanos = System.nanoTime() + SECONDS.toNanos(30);
-        for (int attempt = 0; !semaphore.tryAcquire(); attempt++) {
-            if (System.nanoTime() - deadlineNanos >= 0) {
-                return false;
-            }
-            if (attempt > 1_000) {
-                LockSupport.parkNanos(1);
-            }
-        }
-        return true;
     }
 }
