@@ -34,9 +34,8 @@ class CoalescingExecutorConfiguratorTest {
             dispatcher.execute(done::release);
             dispatcher.execute(done::release);
 
-            assertThat(Spinning.acquire(done) && Spinning.acquire(done))
-                    .as("round %d", round)
-                    .isTrue();
+            assertThat(Spinning.acquire(done)).as("round %d", round).isTrue();
+            assertThat(Spinning.acquire(done)).as("round %d", round).isTrue();
         }
     }
 
