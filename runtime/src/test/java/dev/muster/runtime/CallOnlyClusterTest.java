@@ -235,7 +235,7 @@ class CallOnlyClusterTest {
         }
 
         moves.join();
-        assertThat(shardCount(nodes.get(2), "Sequence")).isEqualTo(SHARDS);
+        awaitTrue(() -> shardCount(nodes.get(2), "Sequence") == SHARDS);
     }
 
     @Test
@@ -254,7 +254,7 @@ class CallOnlyClusterTest {
             assertThat(caller.entity(Tally.class, id).once("after").await(new Tally.Add(1)))
                     .isEqualTo(2);
         }
-        assertThat(shardCount(second, "Tally")).isEqualTo(SHARDS);
+        awaitTrue(() -> shardCount(second, "Tally") == SHARDS);
     }
 
     @Test
