@@ -14,6 +14,8 @@
 
   <properties>
     <jmh.version>1.37</jmh.version>
+    <!-- This module is not published, and Javadoc cannot read the module descriptor of the shaded Temporal jar. -->
+    <maven.javadoc.skip>true</maven.javadoc.skip>
     <muster.module>dev.muster.benchmarks</muster.module>
   </properties>
 
