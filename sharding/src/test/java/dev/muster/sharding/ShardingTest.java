@@ -101,11 +101,15 @@ class ShardingTest {
         for (int i = 0; i < 900; i++) {
             busy.await(new Counter.Add(1));
         }
-
         long first = deletions.receiveMessage().toSequenceNr();
+        // A slow snapshot store merges batches, so the first deletion may already cover all that is due.
+        for (int i = 0; i < 60; i++) {
+            busy.await(new Counter.Add(1));
+        }
         long second = deletions.receiveMessage().toSequenceNr();
+
         assertThat(first).isBetween(60L, 300L);
-        assertThat(second).isBetween(first + 60, 300L);
+        assertThat(second).isBetween(first + 60, 360L);
     }
 
     @Test
