@@ -32,6 +32,8 @@ final class ClusterRecordUpdater {
      */
     private final long intervalNanos;
 
+    private final long leaseNanos;
+
     private final SortedSet<NodeId> recordAwareMembers = new TreeSet<>();
     private final SortedSet<NodeId> evicted = new TreeSet<>();
     private boolean isAwaitingStore = true;
@@ -45,6 +47,7 @@ final class ClusterRecordUpdater {
         this.strategy = settings.strategy();
         this.isEnabled = settings.usesClusterRecord();
         this.intervalNanos = settings.renewInterval().toNanos();
+        this.leaseNanos = settings.lease().toNanos();
         this.lastRequestNanos = nowNanos;
     }
 
@@ -183,14 +186,23 @@ final class ClusterRecordUpdater {
             isRecordStale = true;
             staleSinceNanos = nowNanos;
         }
-        int turn = census.settled().headSet(self).size();
-        if (next.isPresent() && nowNanos - staleSinceNanos >= turn * intervalNanos) {
+        if (next.isPresent() && nowNanos - staleSinceNanos >= writeDelayNanos(census)) {
             requestWrite(nowNanos, next.get(), outputs);
         } else if ((!hasLease || !recordedVoters.hasRecord())
                 && nowNanos - lastRequestNanos >= READ_EVERY_INTERVALS * intervalNanos) {
             markRequestSent(nowNanos);
             outputs.add(new DowningOutput.ReadRecord());
         }
+    }
+
+    /**
+     * Returns how long this node leaves a stale record to the other members. Pekko publishes one gossip update as one
+     * event per member, so a node can see itself become up before it sees a member that joined at the same time. The
+     * extra lease period lets that event arrive, which keeps the member from being recorded as removed.
+     */
+    private long writeDelayNanos(Census census) {
+        int turn = census.settled().headSet(self).size();
+        return turn * intervalNanos + (recordedVoters.hasUnseenVoter(census) ? leaseNanos : 0);
     }
 
     private void requestWrite(long nowNanos, ClusterRecord next, List<DowningOutput> outputs) {

@@ -137,10 +137,17 @@ final class RecordedVoters {
         return hasRecord() && census.settled().isEmpty() && !census.certain().contains(self);
     }
 
+    /** Returns whether the record has a voter that is not in {@code census} and that this node did not see leave. */
+    boolean hasUnseenVoter(Census census) {
+        return record.voters().stream()
+                .anyMatch(voter ->
+                        !potentialVoters.contains(voter) && census.find(voter).isEmpty());
+    }
+
     /**
      * Returns the record that reflects {@code census}, or an empty result if the record is up to date, this node may
-     * not write it, or there are too many voters. A node that has been up has seen every recorded member, so a recorded
-     * member that is missing from its view has been removed.
+     * not write it, or there are too many voters. The gossip of a node that has been up has included every recorded
+     * member, so one that is missing from its view has been removed, unless the event for it is still on its way.
      */
     Optional<ClusterRecord> computeNextRecord(Census census, boolean hasLease) {
         boolean mayWrite = record.voters().isEmpty()
