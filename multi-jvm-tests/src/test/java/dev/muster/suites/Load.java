@@ -143,7 +143,8 @@ final class Load implements AutoCloseable {
 
     @Override
     public String toString() {
-        return acknowledged + " additions acknowledged, " + refused + " refused, unanswered " + unanswered();
+        long unknown = unanswered.values().stream().mapToLong(AtomicLong::get).sum();
+        return acknowledged + " additions acknowledged, " + refused + " refused, " + unknown + " unanswered";
     }
 
     /** Stops all clients and waits until each has recorded the outcome of its last operation. */
