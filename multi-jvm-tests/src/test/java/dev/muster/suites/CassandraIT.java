@@ -95,10 +95,11 @@ class CassandraIT {
             nodes = 3,
             entities = Ledger.class,
             setup = OnCassandra.class,
-            jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=stale"})
+            jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=takeover"})
     void a_write_paused_across_a_takeover_is_rejected_and_its_caller_notified(Cluster cluster) {
         StoreFaultsIT.requireStaleWriteRefused(cluster, owner -> {
-            CountDownLatch release = proxy.holdNextRequestUntilReleased();
+            // An index entry precedes the write, and only the write itself contains the sender.
+            CountDownLatch release = proxy.holdNextRequestContaining(StoreFaultsIT.STALE_SENDER);
             return new StoreFaultsIT.Obstacle(proxy::hasInterceptedRequest, () -> {}, release::countDown);
         });
     }

@@ -39,7 +39,10 @@ final class CompetingOwner {
         NodeSettings.Storage storage = host.settings().storage();
         // Rivals with the same cluster name would find each other through the store and form one cluster.
         String name = "rival-" + ProcessHandle.current().pid();
-        Node.Builder builder = Node.named(name).data(storage.data()).entity(Ledger.class, Ledger::new, EAGER);
+        Node.Builder builder = Node.named(name)
+                .data(storage.data())
+                .shards(host.settings().hosting().shards())
+                .entity(Ledger.class, Ledger::new, EAGER);
         if (storage.store() == NodeSettings.Storage.Store.CASSANDRA) {
             OnCassandra.choose(builder);
         } else if (storage.store() == NodeSettings.Storage.Store.POSTGRESQL) {

@@ -24,6 +24,9 @@ import org.junit.jupiter.api.Test;
 /** Tests the embedded journal with paused processes and a full disk. */
 @ClusterTest(nodes = 3, entities = Ledger.class)
 class StoreFaultsIT {
+    /** The sender of the write that is paused across a takeover. */
+    static final String STALE_SENDER = "stale";
+
     private static final String ID = "one";
     /** The time that a write waits for the lock, plus a margin. */
     private static final Duration BOUND = Duration.ofSeconds(5);
@@ -58,7 +61,7 @@ class StoreFaultsIT {
         ClusterNode heir = cluster.anyOther(owner);
 
         Obstacle obstacle = before.apply(owner);
-        owner.run(node -> tellOutcome(node, "stale"));
+        owner.run(node -> tellOutcome(node, STALE_SENDER));
         cluster.await("the write is under way", Cluster.PATIENCE, obstacle.isMet());
         owner.pause();
         obstacle.whenPaused().run();
@@ -80,7 +83,7 @@ class StoreFaultsIT {
                 .contains("FencedException: The write to [Ledger|one] was rejected");
         long fenced = owner.call(node -> JournalMetrics.of(node.system()).fencedWrites());
         assertThat(fenced).isEqualTo(1);
-        assertThat(senders(heir)).startsWith("first").contains("second").doesNotContain("stale");
+        assertThat(senders(heir)).startsWith("first").contains("second").doesNotContain(STALE_SENDER);
     }
 
     @Test

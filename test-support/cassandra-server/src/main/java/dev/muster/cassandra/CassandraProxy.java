@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -21,7 +22,7 @@ public final class CassandraProxy implements AutoCloseable {
     private final String target;
     private final int port;
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
-    private final AtomicReference<@Nullable CountDownLatch> heldRequest = new AtomicReference<>();
+    private final AtomicReference<@Nullable Hold> pendingHold = new AtomicReference<>();
     private final AtomicReference<@Nullable Direction> nextDrop = new AtomicReference<>();
     private volatile CountDownLatch unfrozen = new CountDownLatch(0);
     private ServerSocket server;
@@ -33,6 +34,8 @@ public final class CassandraProxy implements AutoCloseable {
         /** From the server to the client. */
         RESPONSE
     }
+
+    private record Hold(String text, CountDownLatch release) {}
 
     /** Listens on a free loopback port and forwards connections to {@code target}, given as {@code host:port}. */
     public CassandraProxy(String target) throws IOException {
@@ -54,14 +57,19 @@ public final class CassandraProxy implements AutoCloseable {
 
     /** Delays the next request, and everything after it on its connection, until the returned latch is counted down. */
     public CountDownLatch holdNextRequestUntilReleased() {
+        return holdNextRequestContaining("");
+    }
+
+    /** Like {@link #holdNextRequestUntilReleased}, but lets requests pass until one contains the ASCII {@code text}. */
+    public CountDownLatch holdNextRequestContaining(String text) {
         CountDownLatch release = new CountDownLatch(1);
-        heldRequest.set(release);
+        pendingHold.set(new Hold(text, release));
         return release;
     }
 
-    /** Returns whether the request to hold has arrived. Meaningful only after {@link #holdNextRequestUntilReleased}. */
+    /** Returns whether the request to hold has arrived. Meaningful only after a hold has been requested. */
     public boolean hasInterceptedRequest() {
-        return heldRequest.get() == null;
+        return pendingHold.get() == null;
     }
 
     /** Simulates a frozen server: accepts connections but forwards nothing until the returned latch is counted down. */
@@ -112,9 +120,11 @@ public final class CassandraProxy implements AutoCloseable {
             OutputStream out = to.getOutputStream();
             for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
                 byte[] chunk = Arrays.copyOf(buffer, length);
-                CountDownLatch held = direction == Direction.REQUEST ? heldRequest.getAndSet(null) : null;
-                if (held != null) {
-                    held.await();
+                Hold hold = direction == Direction.REQUEST ? pendingHold.get() : null;
+                if (hold != null
+                        && new String(chunk, StandardCharsets.ISO_8859_1).contains(hold.text())
+                        && pendingHold.compareAndSet(hold, null)) {
+                    hold.release().await();
                 }
                 unfrozen.await();
                 if (!nextDrop.compareAndSet(direction, null)) {
