@@ -69,6 +69,8 @@ class ServerSentEventsTest {
                                     "server.address=127.0.0.1",
                                     "server.tomcat.connection-timeout=10s",
                                     "server.tomcat.threads.max=10",
+                                    // The Spring guide recommends this for WebFlux. 200 is the default.
+                                    "server.tomcat.processor-cache=" + (stack == Stack.REACTIVE ? 0 : 200),
                                     "shop.secured=true",
                                     "spring.security.user.password=" + Scoreboard.PASSWORDS.encode("pw"),
                                     "spring.main.web-application-type=" + stack,
@@ -222,6 +224,19 @@ class ServerSentEventsTest {
         client.socket.close();
 
         await().atMost(PATIENCE).until(() -> endpoints(stack).canceled.contains("leaves"));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void clients_that_leave_do_not_disconnect_new_clients(Stack stack) throws IOException {
+        String id = "churn" + stack;
+        for (int i = 0; i < 200; i++) {
+            Client client = get(stack, "/events/" + id);
+            assertThat(client.next("event")).isEqualTo("started");
+            client.socket.close();
+            // Writing this event to the closed connection fails while the next client connects.
+            score(stack, id, "Ada");
+        }
     }
 
     @ParameterizedTest
