@@ -13,7 +13,8 @@ import java.util.TreeSet;
  *     cannot hold a record
  * @param clusterId the id of the current cluster, or 0 if there is none
  * @param voters the members of which a majority forms a quorum; empty once all members have left
- * @param out the most recent former members, oldest first; these nodes can never become members again
+ * @param out the most recent former members, oldest first; these nodes can never become members again. Entries with
+ *     the host {@code 0.0.0.0} are flags of the protocol, which a witness stores like any other entry
  */
 public record ClusterRecord(long revision, long clusterId, SortedSet<NodeId> voters, List<NodeId> out) {
     /** The maximum number of voters in a record. */

@@ -19,7 +19,10 @@ public record Decision(
         NodeId self, Ground ground, List<NodeId> victims, Strategy strategy, Judgement judgement, Picture picture) {
     /** The reason why members are downed. */
     public enum Ground {
-        /** A quorum confirmed that the member's process has exited. */
+        /**
+         * The member's process has exited, or its connections were closed or refused and a quorum confirmed that its
+         * lease has expired.
+         */
         CRASH,
         /** The member is unreachable, and a quorum confirmed that its lease has expired. */
         SPLIT,

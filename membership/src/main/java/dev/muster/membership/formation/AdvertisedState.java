@@ -10,9 +10,10 @@ import java.util.Optional;
  * @param kind how far the node has progressed toward membership
  * @param clusterId the node's cluster for {@link Kind#FORMING} and {@link Kind#MEMBER}, and 0 otherwise
  * @param lease the status of the node lease for {@link Kind#MEMBER}, and {@link LeaseStatus#UNKNOWN} otherwise
+ * @param checksAddresses whether the node is a member that takes part in the {@link PredecessorCheck}
  */
-public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease) {
-    /** The encoded size without the optional lease byte. */
+public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease, boolean checksAddresses) {
+    /** The encoded size without the two optional bytes. */
     public static final int MIN_BYTES = 1 + Long.BYTES;
 
     private static final byte LEASE_VALID = 1;
@@ -78,6 +79,10 @@ public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease) {
         }
     }
 
+    AdvertisedState(Kind kind, long clusterId, LeaseStatus lease) {
+        this(kind, clusterId, lease, false);
+    }
+
     static AdvertisedState withoutCluster(Kind kind) {
         return new AdvertisedState(kind, 0, LeaseStatus.UNKNOWN);
     }
@@ -107,21 +112,25 @@ public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease) {
     }
 
     /**
-     * Encodes this state as one byte for the kind, eight for the cluster id, and one for the lease status unless it is
-     * unknown.
+     * Encodes this state as one byte for the kind, eight for the cluster id, one for the lease status, and one for
+     * {@link #checksAddresses}. The last two are omitted as far as they are 0.
      */
     public byte[] toBytes() {
-        byte[] bytes = new byte[lease == LeaseStatus.UNKNOWN ? MIN_BYTES : MIN_BYTES + 1];
+        int optionalBytes = checksAddresses ? 2 : lease == LeaseStatus.UNKNOWN ? 0 : 1;
+        byte[] bytes = new byte[MIN_BYTES + optionalBytes];
         ByteBuffer.wrap(bytes).put((byte) kind.code).putLong(clusterId);
         if (lease != LeaseStatus.UNKNOWN) {
             bytes[MIN_BYTES] = lease == LeaseStatus.VALID ? LEASE_VALID : LEASE_NONE;
+        }
+        if (checksAddresses) {
+            bytes[MIN_BYTES + 1] = 1;
         }
         return bytes;
     }
 
     /**
      * Decodes the result of {@link #toBytes}. Returns empty for anything else, such as the metadata of a node that does
-     * not run formation. Bytes after the tenth belong to a later version and are skipped.
+     * not run formation. Bytes after the eleventh belong to a later version and are skipped.
      */
     public static Optional<AdvertisedState> parse(byte[] bytes) {
         if (bytes.length < MIN_BYTES) {
@@ -131,7 +140,10 @@ public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease) {
         for (Kind kind : Kind.values()) {
             if (kind.code == bytes[0] && kind.hasCluster() == (clusterId != 0)) {
                 return Optional.of(new AdvertisedState(
-                        kind, clusterId, kind == Kind.MEMBER ? parseLease(bytes) : LeaseStatus.UNKNOWN));
+                        kind,
+                        clusterId,
+                        kind == Kind.MEMBER ? parseLease(bytes) : LeaseStatus.UNKNOWN,
+                        kind == Kind.MEMBER && bytes.length > MIN_BYTES + 1 && bytes[MIN_BYTES + 1] == 1));
             }
         }
         return Optional.empty();

@@ -42,9 +42,20 @@ final class CandidacyPolicy {
                     + "], so it is waiting for one of them to form or join a cluster; " + describeVisibleNodes(view);
         }
         String storeReason = recordedCluster.findBlockingReason(nowNanos);
-        if (storeReason != null) {
-            return storeReason;
+        String voteReason = findVoteBlockingReason(nowNanos, view, maturity);
+        if (storeReason == null || voteReason == null) {
+            return storeReason == null ? voteReason : storeReason;
         }
+        return recordedCluster.hasRecord() ? storeReason + "; this node also " + voteReason : storeReason;
+    }
+
+    /** Returns whether nothing but the cluster record keeps this node from requesting votes. */
+    boolean isReadyToFound(long nowNanos, FormationView view, FormationMessage.Maturity maturity) {
+        return view.isSelfContactPoint() && findVoteBlockingReason(nowNanos, view, maturity) == null;
+    }
+
+    private @Nullable String findVoteBlockingReason(
+            long nowNanos, FormationView view, FormationMessage.Maturity maturity) {
         if (settings.initialNodes() == 1 && view.isSelfOnlyContactPoint()) {
             return null;
         }

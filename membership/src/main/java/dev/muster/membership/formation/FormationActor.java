@@ -4,9 +4,11 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.discovery.ContactPointDiscovery;
 import dev.muster.membership.discovery.ContactPointSearch;
+import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.formation.FormationCodec.Packet;
 import dev.muster.membership.lease.ClusterRecordClient;
 import dev.muster.membership.lease.DowningExtension;
+import dev.muster.membership.lease.NodeFileLocks.ProcessState;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.MemberState;
 import dev.muster.membership.swim.MembershipView;
@@ -72,6 +74,8 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     private record AdmissionGranted(FormationOutput.Join join) implements Command {}
 
     private record AdmissionDenied(String reason) implements Command {}
+
+    private record PredecessorChecked(NodeId node, boolean hasExited) implements Command {}
 
     /**
      * The timer keys, which are also the timer messages. {@code TICK} drives the state machine, {@code LEASE} polls the
@@ -151,6 +155,11 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                 .onMessage(LookupFailed.class, lookupFailed -> finishLookup(lookupFailed.reason()))
                 .onMessage(AdmissionGranted.class, admissionGranted -> onAdmissionGranted(admissionGranted))
                 .onMessage(AdmissionDenied.class, this::onAdmissionDenied)
+                .onMessage(
+                        PredecessorChecked.class,
+                        checked -> checked.hasExited()
+                                ? execute(protocol.onPredecessorExited(nowNanos(), checked.node()))
+                                : this)
                 .onMessage(RecordReceived.class, recordReceived -> onRecordReceived(recordReceived.snapshot()))
                 .onMessage(
                         RecordRequestFailed.class,
@@ -288,6 +297,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     private Behavior<Command> execute(List<FormationOutput> outputs) {
         outputs.forEach(output -> output.dispatchTo(this));
+        dependencies.status().setAwaitingFirstAnswer(protocol.isAwaitingFirstAnswer());
         long delayNanos = Math.max(1_000_000, protocol.nextTickNanos() - nowNanos());
         timers.startSingleTimer(Timer.TICK, Duration.ofNanos(delayNanos));
         return this;
@@ -388,6 +398,26 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         return this;
     }
 
+    /** With direct connections, an address identifies a host, so holding the predecessor's port proves its exit. */
+    @Override
+    public void checkPredecessor(FormationOutput.CheckPredecessor output) {
+        boolean isDirect =
+                DirectConnections.areDirect(getContext().getSystem().settings().config());
+        getContext()
+                .pipeToSelf(
+                        CompletableFuture.supplyAsync(
+                                () -> dependencies.downing().fileLocks().check(output.node()),
+                                dependencies.blockingExecutor()),
+                        (state, failure) -> new PredecessorChecked(
+                                output.node(),
+                                state == ProcessState.EXITED || (isDirect && state == ProcessState.UNKNOWN)));
+    }
+
+    @Override
+    public void reportExit(FormationOutput.ReportExit output) {
+        dependencies.downing().reportProcessExit(output.node());
+    }
+
     // The cluster record in the store
 
     @Override
@@ -407,7 +437,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         }
         getContext()
                 .pipeToSelf(
-                        request.apply(recordClient).thenCompose(recordClient::probeLocalMembers),
+                        request.apply(recordClient).thenCompose(recordClient::probeMembers),
                         (snapshot, failure) -> snapshot != null
                                 ? new RecordReceived(snapshot)
                                 : new RecordRequestFailed(describeFailure(failure)));
@@ -416,7 +446,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     private Behavior<Command> onRecordReceived(ClusterRecordClient.ProbedRecord snapshot) {
         lastRecord = snapshot.record();
         search.addRecordedVoters(lastRecord.voters(), peers.keySet());
-        return execute(protocol.onRecordReceived(nowNanos(), snapshot.record(), snapshot.exitedLocally()));
+        return execute(protocol.onRecordReceived(nowNanos(), snapshot.record(), snapshot.evidence()));
     }
 
     private static long nowNanos() {

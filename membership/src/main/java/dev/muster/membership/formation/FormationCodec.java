@@ -26,6 +26,9 @@ public final class FormationCodec {
     private static final int RELEASE = 4;
     private static final int INVITE = 5;
     private static final int CONFIRM = 6;
+    private static final int ADDRESS_QUERY = 7;
+    private static final int ADDRESS_REPLY = 8;
+    private static final int EXIT_PROOF = 9;
     /** The rejection reasons in the order of their wire codes, which start at 1. */
     private static final List<RejectionReason> REJECTION_REASONS = List.of(
             RejectionReason.ALREADY_VOTED,
@@ -64,6 +67,12 @@ public final class FormationCodec {
             writeHeader(frame, INVITE, invite);
         } else if (message instanceof FormationMessage.Confirm confirm) {
             writeHeader(frame, CONFIRM, confirm);
+        } else if (message instanceof FormationMessage.AddressQuery query) {
+            writeHeader(frame, ADDRESS_QUERY, query);
+        } else if (message instanceof FormationMessage.AddressReply reply) {
+            writeHeader(frame, ADDRESS_REPLY, reply).writeNode(reply.holder());
+        } else if (message instanceof FormationMessage.ExitProof proof) {
+            writeHeader(frame, EXIT_PROOF, proof).writeNode(proof.node());
         } else {
             throw new AssertionError("Unhandled message " + message);
         }
@@ -91,7 +100,7 @@ public final class FormationCodec {
     }
 
     private static FormationMessage readMessage(FrameReader frame) {
-        int kind = (int) frame.readVarintAtMost(CONFIRM);
+        int kind = (int) frame.readVarintAtMost(EXIT_PROOF);
         long attempt = frame.readFixed64();
         if (attempt == 0) {
             throw new MalformedFrameException("attempt must not be 0");
@@ -111,7 +120,10 @@ public final class FormationCodec {
             case RELEASE -> new FormationMessage.Release(attempt);
             case INVITE -> new FormationMessage.Invite(attempt);
             case CONFIRM -> new FormationMessage.Confirm(attempt);
-            default -> throw new MalformedFrameException("kind must be between 1 and 6, was " + kind);
+            case ADDRESS_QUERY -> new FormationMessage.AddressQuery(attempt);
+            case ADDRESS_REPLY -> new FormationMessage.AddressReply(attempt, frame.readNode());
+            case EXIT_PROOF -> new FormationMessage.ExitProof(attempt, frame.readNode());
+            default -> throw new MalformedFrameException("kind must be between 1 and 9, was " + kind);
         };
     }
 

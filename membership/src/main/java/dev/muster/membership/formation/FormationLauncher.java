@@ -54,7 +54,8 @@ public final class FormationLauncher {
         Duration maxLeaseDuration = witness == null ? null : maxLeaseDuration(system);
         ClusterRecordClient recordClient = witness == null || maxLeaseDuration == null
                 ? null
-                : new ClusterRecordClient(witness, self, blockingExecutor);
+                : new ClusterRecordClient(
+                        witness, self, DowningExtension.get(system).fileLocks(), blockingExecutor);
         SelfAliasDiscovery aliasDiscovery = new SelfAliasDiscovery(
                 ContactSourceReader.createDiscovery(settings.source()),
                 self.contactPoint(),
@@ -62,9 +63,14 @@ public final class FormationLauncher {
                         self.contactPoint(), system.settings().config()));
         NodeStartTime startTime =
                 new NodeStartTime(self, System.nanoTime(), Instant.now().getEpochSecond());
+        FormationProtocol protocol = new FormationProtocol(startTime, settings, maxLeaseDuration, new SecureRandom());
+        if (DowningExtension.get(system).isLeaseRequired()
+                && DowningConfig.of(system.settings().config()).settings().isLeaseEnforced()) {
+            protocol.enablePredecessorCheck();
+        }
         FormationActor.Dependencies dependencies = new FormationActor.Dependencies(
                 self,
-                new FormationProtocol(startTime, settings, maxLeaseDuration, new SecureRandom()),
+                protocol,
                 settings,
                 new FormationCodec(swim.clusterName()),
                 new ControlTransport(system, ACTOR_NAME),

@@ -102,6 +102,19 @@ public sealed interface FormationMessage {
         }
     }
 
+    /** Asks a member whether an earlier node at the sender's address is still a member. The id is the cluster's. */
+    record AddressQuery(long attemptId) implements FormationMessage {}
+
+    /**
+     * The reply to an {@link AddressQuery}.
+     *
+     * @param holder the member that has the address, or the asking node itself if it may join
+     */
+    record AddressReply(long attemptId, NodeId holder) implements FormationMessage {}
+
+    /** Reports that the sender has proof of the exit of {@code node}, a member of the cluster with this id. */
+    record ExitProof(long attemptId, NodeId node) implements FormationMessage {}
+
     private static void requireValidAttemptId(long attemptId) {
         if (attemptId == 0) {
             throw new IllegalArgumentException("attempt must not be 0");

@@ -77,6 +77,22 @@ public sealed interface FormationOutput {
         }
     }
 
+    /** Looks for proof that an earlier node at this node's address has exited, and reports it to the state machine. */
+    record CheckPredecessor(NodeId node) implements FormationOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.checkPredecessor(this);
+        }
+    }
+
+    /** Passes the proof of a member's exit to downing. */
+    record ReportExit(NodeId node) implements FormationOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.reportExit(this);
+        }
+    }
+
     /**
      * Executes outputs. There is one method per type of output, so an implementation that misses one does not compile.
      */
@@ -96,5 +112,9 @@ public sealed interface FormationOutput {
         void readRecord(ReadRecord output);
 
         void writeRecord(WriteRecord output);
+
+        void checkPredecessor(CheckPredecessor output);
+
+        void reportExit(ReportExit output);
     }
 }

@@ -3,6 +3,7 @@ package dev.muster.membership.formation;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.lease.VoterEvidence;
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,6 +55,7 @@ public final class FormationProtocol {
     private final FormationStateReporter stateReporter;
     private final OlderClusterDetector olderClusterDetector = new OlderClusterDetector();
     private final RecordedClusterTracker recordedCluster;
+    private final PredecessorCheck predecessorCheck;
     private final long confirmWithinNanos;
     private final long matureAtNanos;
 
@@ -91,17 +93,32 @@ public final class FormationProtocol {
         this.disabledRules = EnumSet.noneOf(FormationRule.class);
         this.disabledRules.addAll(disabledRules);
         this.recordedCluster = new RecordedClusterTracker(
-                disabledRules.contains(FormationRule.STORE) ? null : maxLeaseDuration, nowNanos);
+                self,
+                disabledRules.contains(FormationRule.STORE) ? null : maxLeaseDuration,
+                this.disabledRules,
+                nowNanos);
         this.candidacyPolicy = new CandidacyPolicy(self, settings, recordedCluster, this.disabledRules);
         this.view = new FormationView(self, nowNanos);
         this.candidate = new FormationCandidate(startTime, settings, random, recordedCluster, this.disabledRules);
         this.voter = new FormationVoter(self, settings, this.disabledRules);
-        this.stateReporter = new FormationStateReporter(candidacyPolicy, view, candidate, voter);
+        this.predecessorCheck = new PredecessorCheck(self, view, nowNanos);
+        this.stateReporter = new FormationStateReporter(candidacyPolicy, view, candidate, voter, predecessorCheck);
         this.confirmWithinNanos = settings.confirmWithin().toNanos();
         boolean isNeverYoung = settings.initialNodes() == 1 || disabledRules.contains(FormationRule.YOUNG_RUNS);
         this.matureAtNanos =
                 isNeverYoung ? nowNanos : nowNanos + settings.youngPeriod().toNanos();
         this.nextTickNanos = nowNanos;
+    }
+
+    /**
+     * Makes joiners wait for the removal of their predecessors; see {@link PredecessorCheck}. Call this before the first
+     * input if node leases are enforced. Any other downing relies on Pekko to remove a restarted member.
+     */
+    public void enablePredecessorCheck() {
+        // Planted bug (simulation only): with the rule disabled, a join removes the member that has the same address.
+        if (!disabledRules.contains(FormationRule.AWAIT_PREDECESSOR)) {
+            predecessorCheck.enable();
+        }
     }
 
     /**
@@ -143,15 +160,29 @@ public final class FormationProtocol {
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /**
-     * Handles the cluster record that the store returned for a read or a write.
-     *
-     * @param terminatedVoters the nodes in the record that ran on this machine and whose ports are now closed
-     */
-    public List<FormationOutput> onRecordReceived(
-            long nowNanos, ClusterRecord record, SortedSet<NodeId> terminatedVoters) {
-        recordedCluster.onRecordReceived(record, terminatedVoters);
+    /** Handles the cluster record that the store returned for a read or a write, and shares any proofs of exit. */
+    public List<FormationOutput> onRecordReceived(long nowNanos, ClusterRecord record, VoterEvidence evidence) {
+        recordedCluster.onRecordReceived(nowNanos, record, evidence);
+        List<FormationOutput> outputs = new ArrayList<>();
+        sendExitProofs(view.peers(), outputs);
+        return advance(nowNanos, outputs);
+    }
+
+    private void sendExitProofs(Collection<NodeId> recipients, List<FormationOutput> outputs) {
+        for (FormationMessage proof : recordedCluster.exitProofs()) {
+            recipients.forEach(peer -> outputs.add(new FormationOutput.Send(peer, proof)));
+        }
+    }
+
+    /** Handles the proof that a {@link FormationOutput.CheckPredecessor} has found. */
+    public List<FormationOutput> onPredecessorExited(long nowNanos, NodeId node) {
+        predecessorCheck.onPredecessorExited(nowNanos, node);
         return advance(nowNanos, new ArrayList<>());
+    }
+
+    /** Returns whether this node is waiting out a challenge of a recorded cluster that has never answered one. */
+    boolean isAwaitingFirstAnswer() {
+        return recordedCluster.isAwaitingFirstAnswer();
     }
 
     /** Handles a failed read or write of the cluster record. The reason is included in the status text. */
@@ -194,6 +225,14 @@ public final class FormationProtocol {
             onInvite(nowNanos, from, invite, outputs);
         } else if (message instanceof FormationMessage.Confirm confirm) {
             onConfirm(from, confirm);
+        } else if (message instanceof FormationMessage.AddressQuery query) {
+            onAddressQuery(from, query, outputs);
+        } else if (message instanceof FormationMessage.AddressReply reply) {
+            predecessorCheck.onReply(reply, outputs);
+            sendExitProofs(List.of(from), outputs);
+        } else if (message instanceof FormationMessage.ExitProof proof) {
+            recordedCluster.onExitProved(proof.node());
+            predecessorCheck.onExitProof(proof.node(), members, outputs);
         } else {
             throw new AssertionError("Unhandled message " + message);
         }
@@ -218,6 +257,13 @@ public final class FormationProtocol {
         FormationMessage reply = voter.onVoteRequest(nowNanos, from, request, stage, view, maturity(nowNanos));
         if (reply != null) {
             outputs.add(new FormationOutput.Send(from, reply));
+        }
+    }
+
+    private void onAddressQuery(NodeId from, FormationMessage.AddressQuery query, List<FormationOutput> outputs) {
+        if (stage == FormationStage.MEMBER && query.attemptId() == target.clusterId() && !members.isEmpty()) {
+            NodeId holder = predecessorCheck.findAddressHolder(from, members, recordedCluster.isRecordKept());
+            outputs.add(new FormationOutput.Send(from, new FormationMessage.AddressReply(query.attemptId(), holder)));
         }
     }
 
@@ -272,6 +318,9 @@ public final class FormationProtocol {
         if (clusterId != 0) {
             abandonAttempt(outputs);
             stage = FormationStage.JOINING;
+            if (!predecessorCheck.checkOrAsk(nowNanos, clusterId, outputs)) {
+                return;
+            }
             if (target.clusterId() != clusterId
                     || !target.isConfirmed()
                     || target.joinNodes().stream().noneMatch(view::isConfirmedMember)) {
@@ -282,8 +331,13 @@ public final class FormationProtocol {
         if (stage == FormationStage.JOINING) {
             stage = FormationStage.SEEKING;
         }
-        recordedCluster.readRecordIfDue(nowNanos, outputs);
         recordedCluster.updateGoneVoters(nowNanos, view, settings.source());
+        if (recordedCluster.isHeldByOtherCluster(nowNanos)
+                && !voter.hasVoted()
+                && candidacyPolicy.isReadyToFound(nowNanos, view, maturity(nowNanos))) {
+            recordedCluster.challengeIfDue(nowNanos, outputs);
+        }
+        recordedCluster.readRecordIfDue(nowNanos, outputs);
         boolean isUnbound = !voter.hasVoted() || disabledRules.contains(FormationRule.ONE_VOTE);
         if (stage == FormationStage.SEEKING
                 && isUnbound

@@ -21,6 +21,10 @@ public enum FormationRule {
     ONCE_A_MEMBER,
     /** A cluster is formed only if the store has no record of a cluster that may still be running. */
     STORE,
+    /** A recorded cluster is replaced only after a challenge or on proof, whatever is known about its addresses. */
+    CHALLENGE,
+    /** A node does not join while an earlier node at its address is still a member. */
+    AWAIT_PREDECESSOR,
     /** When two confirmed clusters see each other, the members of the younger one shut down. */
     YOUNGER_ENDS
 }

@@ -1,7 +1,9 @@
 package dev.muster.membership.formation;
 
+import dev.muster.membership.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,13 +16,19 @@ final class FormationStateReporter {
     private final FormationView view;
     private final FormationCandidate candidate;
     private final FormationVoter voter;
+    private final PredecessorCheck predecessorCheck;
     private AdvertisedState.LeaseStatus lease = AdvertisedState.LeaseStatus.UNKNOWN;
     private @Nullable AdvertisedState lastAdvertised;
     private String statusText = "";
     private String outReason = "";
 
     FormationStateReporter(
-            CandidacyPolicy candidacyPolicy, FormationView view, FormationCandidate candidate, FormationVoter voter) {
+            CandidacyPolicy candidacyPolicy,
+            FormationView view,
+            FormationCandidate candidate,
+            FormationVoter voter,
+            PredecessorCheck predecessorCheck) {
+        this.predecessorCheck = predecessorCheck;
         this.candidacyPolicy = candidacyPolicy;
         this.view = view;
         this.candidate = candidate;
@@ -67,7 +75,9 @@ final class FormationStateReporter {
                 view.isSelfContactPoint() ? AdvertisedState.Kind.UNFORMED : AdvertisedState.Kind.JOINER;
         return switch (stage) {
             case FOUNDING, INVITED -> AdvertisedState.forming(target.clusterId());
-            case MEMBER -> AdvertisedState.member(target.clusterId(), lease);
+            case MEMBER ->
+                new AdvertisedState(
+                        AdvertisedState.Kind.MEMBER, target.clusterId(), lease, predecessorCheck.isEnabled());
             case OUT -> AdvertisedState.withoutCluster(AdvertisedState.Kind.OUT);
             case SEEKING, ATTEMPTING, JOINING ->
                 AdvertisedState.withoutCluster(
@@ -78,7 +88,10 @@ final class FormationStateReporter {
     /** Returns the status text for operators, or an empty string if there is nothing to report. */
     private String describeStatus(
             long nowNanos, FormationStage stage, FormationMessage.Maturity maturity, TargetCluster target) {
-        String others = describeOtherClusters(target.clusterId());
+        String others = describeOtherClusters(
+                stage == FormationStage.JOINING && view.clusterToJoin() != 0
+                        ? view.clusterToJoin()
+                        : target.clusterId());
         return switch (stage) {
             case SEEKING -> describeSeeking(nowNanos, maturity);
             case ATTEMPTING -> "is requesting votes from its contact points";
@@ -86,13 +99,23 @@ final class FormationStateReporter {
                 "has formed a cluster and is waiting for it to reach " + candidacyPolicy.quorumSize() + " members";
             case INVITED ->
                 "is joining the cluster that " + FormationAttempt.formatAddresses(target.joinNodes()) + " is forming";
-            case JOINING ->
-                "is joining cluster " + Long.toHexString(target.clusterId()) + " through "
-                        + FormationAttempt.formatAddresses(target.joinNodes()) + others;
+            case JOINING -> describeJoining(target) + others;
             case MEMBER ->
                 others.isEmpty() ? "" : "is a member of cluster " + Long.toHexString(target.clusterId()) + others;
             case OUT -> outReason;
         };
+    }
+
+    private String describeJoining(TargetCluster target) {
+        Optional<NodeId> predecessor = predecessorCheck.predecessor();
+        if (predecessor.isPresent()) {
+            return "is waiting for its cluster to remove " + predecessor.get() + ", an earlier node at this address; "
+                    + "if that node is still running, give this one another address";
+        }
+        return target.joinNodes().isEmpty()
+                ? "is asking the members of its cluster whether it may join"
+                : "is joining cluster " + Long.toHexString(target.clusterId()) + " through "
+                        + FormationAttempt.formatAddresses(target.joinNodes());
     }
 
     private String describeSeeking(long nowNanos, FormationMessage.Maturity maturity) {

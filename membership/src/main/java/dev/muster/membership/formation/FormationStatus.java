@@ -15,6 +15,7 @@ public final class FormationStatus {
     private final CompletableFuture<Void> confirmed = new CompletableFuture<>();
     private final CompletableFuture<String> dissolved = new CompletableFuture<>();
     private volatile SortedSet<ContactPoint> contacts = Collections.emptySortedSet();
+    private volatile boolean isAwaitingFirstAnswer;
     private volatile String statusText = "";
     private volatile String discoveryProblem = "";
 
@@ -24,6 +25,15 @@ public final class FormationStatus {
 
     void setContacts(SortedSet<ContactPoint> newContacts) {
         contacts = newContacts;
+    }
+
+    void setAwaitingFirstAnswer(boolean isAwaiting) {
+        isAwaitingFirstAnswer = isAwaiting;
+    }
+
+    /** Returns whether this node is waiting out a challenge of a recorded cluster that has never answered one. */
+    public boolean isAwaitingFirstAnswer() {
+        return isAwaitingFirstAnswer;
     }
 
     void setStatusText(String text) {

@@ -5,6 +5,7 @@ import dev.muster.membership.NodeId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -205,6 +206,15 @@ final class FormationView {
     boolean isConfirmedMember(NodeId node) {
         AdvertisedState advertisedState = peers.get(node);
         return advertisedState != null && advertisedState.isMember();
+    }
+
+    boolean checksAddresses(NodeId node) {
+        AdvertisedState advertisedState = peers.get(node);
+        return advertisedState != null && advertisedState.checksAddresses();
+    }
+
+    Set<NodeId> peers() {
+        return peers.keySet();
     }
 
     /** Returns up to eight visible members of a confirmed cluster, those with the lowest addresses. */

@@ -2,6 +2,9 @@ package dev.muster.membership.formation;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.lease.RecordChallenge;
+import dev.muster.membership.lease.RecordMarks;
+import dev.muster.membership.lease.VoterEvidence;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
@@ -9,35 +12,37 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the cluster in the store's {@link ClusterRecord} for a node that belongs to no cluster, and decides when a new
  * cluster may replace it.
  *
- * <p>The recorded cluster may be replaced once at least half of its voters are gone and the leases of the rest have had
- * time to expire. The remaining voters are not a majority, so they can keep acting only by removing the others from the
- * record. Both that removal and the replacement are compare-and-set writes, so only one of them can succeed.
+ * <p>The recorded cluster may be replaced if it does not answer a {@link RecordChallenge}. If all of its voters have
+ * left or are proven to have exited, it is enough to wait for the leases of former members to expire.
  *
- * <p>A voter is gone if a different node is running at its address, if it ran on this machine and its port is closed,
- * or if DNS discovery, which must list all running nodes, no longer returns its address. A voter that merely does not
- * respond is never considered gone.
+ * <p>Earlier releases do not answer challenges, so their silence is not enough. At least half of such a cluster's voters
+ * must also appear to be gone: another node has the address, the address is local and its port is closed, or DNS
+ * discovery no longer returns it.
  */
 final class RecordedClusterTracker {
     private static final long READ_INTERVAL_NANOS = 1_000_000_000L;
 
     private final @Nullable Duration maxLeaseDuration;
+    private final RecordChallenge challenge;
+    private final Set<FormationRule> disabledRules;
+    private final SortedSet<NodeId> exitedVoters = new TreeSet<>();
     private @Nullable ClusterRecord lastRecord;
-    private SortedSet<NodeId> terminatedNodes = Collections.emptySortedSet();
+    private VoterEvidence evidence = VoterEvidence.ofExited(Collections.emptySortedSet());
     private SortedSet<NodeId> possiblyLiveVoters = Collections.emptySortedSet();
     private boolean isReplaceableImmediately;
     private int previousVoterCount;
     private final Set<Long> ownClusterIds = new HashSet<>();
     private boolean isRequestPending;
     private long lastRequestNanos;
-    private boolean isHalfGone;
-    private long halfGoneSinceNanos;
+    private boolean isChallengeConclusive;
+    private boolean haveAllExited;
+    private long allExitedSinceNanos;
     private long lastRevision;
     private String lastFailure = "";
 
@@ -45,7 +50,10 @@ final class RecordedClusterTracker {
      * Creates a tracker. {@code maxLeaseDuration} is how long a member may keep acting after it loses contact with the
      * others, or null if no store keeps a cluster record.
      */
-    RecordedClusterTracker(@Nullable Duration maxLeaseDuration, long nowNanos) {
+    RecordedClusterTracker(
+            NodeId self, @Nullable Duration maxLeaseDuration, Set<FormationRule> disabledRules, long nowNanos) {
+        this.challenge = new RecordChallenge(self, maxLeaseDuration == null ? Duration.ZERO : maxLeaseDuration);
+        this.disabledRules = disabledRules;
         this.maxLeaseDuration = maxLeaseDuration;
         this.lastRequestNanos = nowNanos - READ_INTERVAL_NANOS;
     }
@@ -65,18 +73,37 @@ final class RecordedClusterTracker {
         return lastRecord != null && isRecordKept();
     }
 
-    /**
-     * Handles a record returned by the store. {@code terminated} contains the nodes in the record that ran on this
-     * machine and whose ports are now closed.
-     */
-    void onRecordReceived(ClusterRecord record, SortedSet<NodeId> terminated) {
+    void onRecordReceived(long nowNanos, ClusterRecord record, VoterEvidence nextEvidence) {
         lastRecord = record;
         previousVoterCount = isOwnAttempt(record) || isUnjoinedFirstCluster(record)
                 ? previousVoterCount
                 : record.voters().size();
-        terminatedNodes = new TreeSet<>(terminated);
+        evidence = nextEvidence;
+        exitedVoters.addAll(evidence.exited());
+        exitedVoters.retainAll(record.voters());
+        challenge.onRecord(nowNanos, record);
+        if (evidence.showsLife()) {
+            challenge.restart();
+        }
         isRequestPending = false;
         lastFailure = "";
+    }
+
+    /** Handles another node's proof that {@code node} has exited. */
+    void onExitProved(NodeId node) {
+        if (lastRecord != null && lastRecord.voters().contains(node)) {
+            exitedVoters.add(node);
+        }
+    }
+
+    /** Returns this node's own proofs for its peers, or none if the peers may run a release that cannot read them. */
+    List<FormationMessage> exitProofs() {
+        ClusterRecord record = lastRecord;
+        return record == null || record.clusterId() == 0 || !RecordMarks.isAnswering(record)
+                ? List.of()
+                : evidence.exited().stream()
+                        .<FormationMessage>map(node -> new FormationMessage.ExitProof(record.clusterId(), node))
+                        .toList();
     }
 
     /**
@@ -85,6 +112,7 @@ final class RecordedClusterTracker {
      */
     void onRequestFailed(String reason) {
         lastRecord = null;
+        challenge.restart();
         isRequestPending = false;
         lastFailure = reason;
     }
@@ -97,6 +125,21 @@ final class RecordedClusterTracker {
         }
     }
 
+    /** Writes a challenge if one is needed and due. */
+    void challengeIfDue(long nowNanos, List<FormationOutput> outputs) {
+        if (hasRecord() && !isRequestPending && isChallengeConclusive && !haveAllExited && !isReplaceableImmediately) {
+            challenge.nextWrite(nowNanos).ifPresent(next -> {
+                markRequestSent(nowNanos);
+                outputs.add(new FormationOutput.WriteRecord(next));
+            });
+        }
+    }
+
+    /** Returns whether this node is waiting out a challenge of a cluster that has never answered one. */
+    boolean isAwaitingFirstAnswer() {
+        return challenge.isPending() && !challenge.wasAnswered();
+    }
+
     /**
      * Requests that the record be replaced with the new cluster of {@code founder}. Does nothing if the current record
      * is unknown or another request is pending.
@@ -107,8 +150,8 @@ final class RecordedClusterTracker {
             ownClusterIds.add(clusterId);
             List<NodeId> formerMembers =
                     isUnjoinedFirstCluster(lastRecord) ? List.of() : List.copyOf(lastRecord.voters());
-            outputs.add(new FormationOutput.WriteRecord(
-                    lastRecord.next(clusterId, new TreeSet<>(List.of(founder)), formerMembers)));
+            outputs.add(new FormationOutput.WriteRecord(RecordMarks.reset(
+                    lastRecord.next(clusterId, new TreeSet<>(List.of(founder)), formerMembers), true)));
         }
     }
 
@@ -117,7 +160,7 @@ final class RecordedClusterTracker {
      * such a cluster must not lower the quorum for the next one.
      */
     private static boolean isUnjoinedFirstCluster(ClusterRecord record) {
-        return record.voters().size() <= 1 && record.out().isEmpty();
+        return record.voters().size() <= 1 && RecordMarks.formerMembers(record).isEmpty();
     }
 
     private void markRequestSent(long nowNanos) {
@@ -125,7 +168,7 @@ final class RecordedClusterTracker {
         lastRequestNanos = nowNanos;
     }
 
-    /** Recomputes which recorded voters are gone, and since when at least half of them have been. */
+    /** Recomputes which recorded voters are gone, and whether an unanswered challenge would be conclusive. */
     void updateGoneVoters(long nowNanos, FormationView view, ContactSource source) {
         ClusterRecord record = lastRecord;
         if (record == null) {
@@ -136,22 +179,26 @@ final class RecordedClusterTracker {
             isReplaceableImmediately = true;
             return;
         }
-        Predicate<NodeId> isGone = node -> terminatedNodes.contains(node) || view.hasDifferentNodeAtAddressOf(node);
-        possiblyLiveVoters = new TreeSet<>(record.voters());
-        possiblyLiveVoters.removeIf(isGone);
         isReplaceableImmediately =
-                record.voters().isEmpty() && record.out().stream().allMatch(isGone);
+                record.voters().isEmpty() && evidence.exited().containsAll(RecordMarks.formerMembers(record));
+        possiblyLiveVoters = new TreeSet<>(record.voters());
+        possiblyLiveVoters.removeIf(node -> exitedVoters.contains(node)
+                || evidence.refusing().contains(node)
+                || view.hasDifferentNodeAtAddressOf(node));
         if (source instanceof ContactSource.Dns && view.hasLookupResult()) {
             possiblyLiveVoters.removeIf(node -> !view.contacts().contains(node.contactPoint()));
         }
-        boolean isHalfGoneNow = 2 * possiblyLiveVoters.size() <= record.voters().size();
-        // Restart the wait for each new revision: the different node that is visible at a new voter's address may be an
-        // earlier one, which does not prove that the voter is gone.
-        if (isHalfGoneNow && (!isHalfGone || record.revision() != lastRevision)) {
-            halfGoneSinceNanos = nowNanos;
+        boolean doesHalfAppearGone =
+                2 * possiblyLiveVoters.size() <= record.voters().size();
+        isChallengeConclusive = RecordMarks.isAnswering(record) || doesHalfAppearGone;
+        // Planted bug (simulation only): with the rule disabled, facts about addresses count as proof.
+        boolean haveAllExitedNow = exitedVoters.containsAll(record.voters())
+                || (doesHalfAppearGone && disabledRules.contains(FormationRule.CHALLENGE));
+        if (haveAllExitedNow && (!haveAllExited || record.revision() != lastRevision)) {
+            allExitedSinceNanos = nowNanos;
         }
         lastRevision = record.revision();
-        isHalfGone = isHalfGoneNow;
+        haveAllExited = haveAllExitedNow;
     }
 
     /** Returns whether a new cluster may replace the recorded one now. This is always true if no record is kept. */
@@ -159,9 +206,11 @@ final class RecordedClusterTracker {
         if (!isRecordKept()) {
             return true;
         }
-        boolean haveLeasesEnded =
-                isHalfGone && maxLeaseDuration != null && nowNanos - halfGoneSinceNanos >= maxLeaseDuration.toNanos();
-        return lastRecord != null && (isReplaceableImmediately || haveLeasesEnded);
+        boolean haveLeasesEnded = haveAllExited
+                && maxLeaseDuration != null
+                && nowNanos - allExitedSinceNanos >= maxLeaseDuration.toNanos();
+        return lastRecord != null
+                && (isReplaceableImmediately || haveLeasesEnded || (isChallengeConclusive && challenge.hasSucceeded()));
     }
 
     /**
@@ -203,8 +252,23 @@ final class RecordedClusterTracker {
             return "is waiting to read the cluster record from the store, to check whether its cluster is "
                     + "still running" + (lastFailure.isEmpty() ? "" : ": " + lastFailure);
         }
-        return "is waiting for cluster " + Long.toHexString(record.clusterId())
-                + ", which is recorded in the store: of its " + record.voters().size() + " members, ["
+        return "is waiting for cluster " + Long.toHexString(record.clusterId()) + ", which is recorded in the store: "
+                + describeCluster(record);
+    }
+
+    private String describeCluster(ClusterRecord record) {
+        String voters = "[" + FormationAttempt.formatAddresses(List.copyOf(record.voters())) + "]";
+        if (haveAllExited) {
+            return "its members have stopped, and their leases are about to expire";
+        } else if (challenge.wasAnswered() || evidence.showsLife()) {
+            return "it is running at " + voters + ", possibly on another host or in another container. To join it, "
+                    + "set muster.host on all nodes to addresses at which they reach each other, and list them in "
+                    + "muster.seeds. Otherwise, this node starts when that cluster has stopped";
+        } else if (isChallengeConclusive) {
+            return "its members " + voters + " may still be running, and are replaced if they do not answer a "
+                    + "challenge in the store";
+        }
+        return "of its " + record.voters().size() + " members, ["
                 + FormationAttempt.formatAddresses(List.copyOf(possiblyLiveVoters))
                 + "] may still be running; start them, or declare them permanently gone with: ./muster ctl "
                 + "cluster without";

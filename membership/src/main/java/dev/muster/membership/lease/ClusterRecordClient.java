@@ -15,28 +15,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Reads and writes the cluster record through a {@link Witness} with a timeout, and probes the recorded members that
- * ran on this machine. Thread safe.
+ * Reads and writes the cluster record through a {@link Witness} with a timeout, and collects evidence about the
+ * recorded members. Thread safe.
  */
 public final class ClusterRecordClient {
     private static final long TIMEOUT_SECONDS = 3;
 
     private final Witness witness;
     private final NodeId self;
+    private final NodeFileLocks fileLocks;
     private final Executor probeExecutor;
 
     /** Creates a client that runs its blocking port probes on {@code probeExecutor}. */
-    public ClusterRecordClient(Witness witness, NodeId self, Executor probeExecutor) {
+    public ClusterRecordClient(Witness witness, NodeId self, NodeFileLocks fileLocks, Executor probeExecutor) {
+        this.fileLocks = fileLocks;
         this.witness = witness;
         this.self = self;
         this.probeExecutor = probeExecutor;
     }
 
-    /**
-     * A cluster record, and those of its voters that ran on this machine and whose ports are now closed. If the record
-     * has no voters, its former members are probed instead.
-     */
-    public record ProbedRecord(ClusterRecord record, SortedSet<NodeId> exitedLocally) {}
+    /** A cluster record, with evidence about its voters or, if it has none, about its former members. */
+    public record ProbedRecord(ClusterRecord record, VoterEvidence evidence) {}
 
     /** Reads the current record. The stage fails if the store does not respond in time. */
     public CompletionStage<ClusterRecord> read() {
@@ -48,7 +47,7 @@ public final class ClusterRecordClient {
         return callWithTimeout(store -> store.replace(next));
     }
 
-    private CompletionStage<ClusterRecord> callWithTimeout(Function<Witness, CompletionStage<ClusterRecord>> request) {
+    private <T> CompletionStage<T> callWithTimeout(Function<Witness, CompletionStage<T>> request) {
         try {
             return request.apply(witness).toCompletableFuture().copy().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (RuntimeException thrown) {
@@ -56,23 +55,39 @@ public final class ClusterRecordClient {
         }
     }
 
-    /**
-     * Probes the ports of the record's members that ran on this machine. A local refusal cannot come from a proxy, so
-     * it proves that the process has exited.
-     */
-    public CompletionStage<ProbedRecord> probeLocalMembers(ClusterRecord record) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    SortedSet<NodeId> exitedLocally =
-                            new TreeSet<>(record.voters().isEmpty() ? record.out() : record.voters());
-                    exitedLocally.removeIf(node -> !isOnThisMachine(node)
-                            || PortProber.probe(node, PortProber.TIMEOUT_MILLIS) != PortStatus.REFUSED);
-                    return new ProbedRecord(record, exitedLocally);
-                },
+    /** Checks the file locks of the record's members, and also their ports and activity if they ignore challenges. */
+    public CompletionStage<ProbedRecord> probeMembers(ClusterRecord record) {
+        boolean ignoresChallenges = !record.voters().isEmpty() && !RecordMarks.isAnswering(record);
+        CompletionStage<Boolean> activity = ignoresChallenges && witness instanceof ActivityWitness observer
+                ? callWithTimeout(store -> observer.isEarlierReleaseActive(record))
+                : CompletableFuture.completedFuture(false);
+        return activity.thenApplyAsync(
+                isActive -> new ProbedRecord(record, collectEvidence(record, ignoresChallenges, isActive)),
                 probeExecutor);
     }
 
-    private boolean isOnThisMachine(NodeId node) {
+    private VoterEvidence collectEvidence(ClusterRecord record, boolean probesPorts, boolean isActive) {
+        SortedSet<NodeId> exited = new TreeSet<>();
+        SortedSet<NodeId> refusing = new TreeSet<>();
+        int running = 0;
+        for (NodeId node : record.voters().isEmpty() ? RecordMarks.formerMembers(record) : record.voters()) {
+            switch (fileLocks.check(node)) {
+                case EXITED -> exited.add(node);
+                case RUNNING -> running++;
+                case UNKNOWN -> {
+                    if (probesPorts
+                            && hasLocalAddress(node)
+                            && PortProber.probe(node, PortProber.TIMEOUT_MILLIS) == PortStatus.REFUSED) {
+                        refusing.add(node);
+                    }
+                }
+            }
+        }
+        return new VoterEvidence(
+                exited, refusing, isActive || 2 * running > record.voters().size());
+    }
+
+    private boolean hasLocalAddress(NodeId node) {
         try {
             return node.host().equals(self.host())
                     || InetAddress.getByName(node.host()).isLoopbackAddress();

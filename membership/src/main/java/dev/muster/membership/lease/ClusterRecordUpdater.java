@@ -4,6 +4,7 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.KeepMajority;
+import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Split;
 import dev.muster.membership.downing.Strategy;
 import java.util.Collection;
@@ -12,18 +13,27 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Keeps the cluster record in the store up to date with the membership. It also evicts members from the record, to
- * break a tie between two halves of the voters or to continue after the death of a majority. It has at most one store
+ * break a tie between two halves of the voters or to continue after the death of a majority. It reads the record often
+ * enough to keep the {@link RecordConfirmation} valid, and cancels any challenge that it finds. It has at most one store
  * request in flight, and sends none until it has received a first record. Not thread safe.
  */
 final class ClusterRecordUpdater {
     /** A node without a lease may have been evicted, so it reads the record once per this many renewal intervals. */
     private static final int READ_EVERY_INTERVALS = 2;
+    /** The first voter reads when the confirmation has this age. The others wait twice as long, so they rarely read. */
+    private static final long REFRESH_AGE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final long MAX_RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final NodeId self;
     private final RecordedVoters recordedVoters;
+    private final RecordConfirmation confirmation;
+    private final RecordChallenge challenge;
+    private final Set<DowningRule> disabledRules;
     private final Strategy strategy;
     private final boolean isEnabled;
     /**
@@ -35,14 +45,30 @@ final class ClusterRecordUpdater {
     private final long leaseNanos;
 
     private final SortedSet<NodeId> recordAwareMembers = new TreeSet<>();
+    private final SortedSet<NodeId> answeringMembers = new TreeSet<>();
     private final SortedSet<NodeId> evicted = new TreeSet<>();
     private boolean isAwaitingStore = true;
     private long lastRequestNanos;
     private boolean isRecordStale;
     private long staleSinceNanos;
+    /** Whether the request in flight is known to have been sent after {@link #lastRequestNanos}. */
+    private boolean isRequestTimed;
 
-    ClusterRecordUpdater(NodeId self, RecordedVoters recordedVoters, DowningSettings settings, long nowNanos) {
+    private boolean isStoreFailing;
+    private boolean hasFoundChallenge;
+    private boolean hasFoundOtherCluster;
+
+    ClusterRecordUpdater(
+            NodeId self,
+            RecordedVoters recordedVoters,
+            RecordConfirmation confirmation,
+            DowningSettings settings,
+            Set<DowningRule> disabledRules,
+            long nowNanos) {
         this.self = self;
+        this.confirmation = confirmation;
+        this.challenge = new RecordChallenge(self, settings.lease().plus(settings.guard()));
+        this.disabledRules = disabledRules;
         this.recordedVoters = recordedVoters;
         this.strategy = settings.strategy();
         this.isEnabled = settings.usesClusterRecord();
@@ -55,6 +81,15 @@ final class ClusterRecordUpdater {
     void noteRecordSupport(NodeId node, long revision) {
         if (revision != LeaseMessage.RECORD_UNSUPPORTED) {
             recordAwareMembers.add(node);
+        }
+    }
+
+    /** Notes what the voter's release supports, and adopts its confirmation. */
+    void onVote(NodeId from, LeaseMessage.Vote vote) {
+        noteRecordSupport(from, vote.recordRevision());
+        if (isEnabled && vote.confirmedNanos() != LeaseMessage.CHALLENGES_UNSUPPORTED) {
+            answeringMembers.add(from);
+            confirmation.onVote(vote);
         }
     }
 
@@ -109,9 +144,76 @@ final class ClusterRecordUpdater {
         return evicted;
     }
 
-    /** Allows the next store request, after the previous one has completed or timed out. */
-    void onRequestCompleted() {
+    /** Handles a reply with a record that {@linkplain #belongsToThisCluster belongs to this cluster}. */
+    void onOwnRecord(ClusterRecord stored) {
+        onReply();
+        hasFoundOtherCluster = false;
+        hasFoundChallenge = RecordMarks.isChallenged(stored)
+                && stored.revision() >= recordedVoters.record().revision();
+        if (isRequestTimed && !stored.voters().isEmpty() && !RecordMarks.isChallenged(stored)) {
+            confirmation.onConfirmedByStore(lastRequestNanos);
+        }
+    }
+
+    /**
+     * Handles a reply with the record of another cluster while this one is not recorded, as happens if nodes without a
+     * store have formed it. Returns whether this cluster may take over the record.
+     *
+     * <p>Voters that do not answer challenges are challenged only if at least half of them appear to have restarted.
+     * Otherwise this cluster runs without the record, as their release would.
+     */
+    boolean onOtherRecord(long nowNanos, ClusterRecord stored, Picture picture) {
+        onReply();
+        long restarted =
+                stored.voters().stream().filter(picture::isAnotherThere).count();
+        hasFoundOtherCluster = RecordMarks.isAnswering(stored)
+                || 2 * restarted >= stored.voters().size();
+        challenge.onRecord(nowNanos, stored);
+        return hasFoundOtherCluster && challenge.hasSucceeded();
+    }
+
+    private void onReply() {
         isAwaitingStore = false;
+        isStoreFailing = false;
+    }
+
+    /** Allows the next store request, after the previous one has failed or timed out. */
+    void onRequestFailed(boolean isOutage) {
+        isAwaitingStore = false;
+        isStoreFailing = isOutage;
+        challenge.restart();
+    }
+
+    /** Discards the confirmation, including the one that a request in flight would give, because its age is unknown. */
+    void onMachineSuspended(long nowNanos) {
+        isRequestTimed = false;
+        confirmation.drop(nowNanos);
+    }
+
+    /** Returns whether there is a record and the latest request for it has met an outage of the store. */
+    boolean isStoreFailing() {
+        return isStoreFailing && recordedVoters.hasRecord();
+    }
+
+    /**
+     * Returns whether a node without a lease may obtain one. It may have been paused through a whole challenge, so it
+     * needs a confirmation first. A node that still has its lease needs none, and serves through a store outage.
+     */
+    boolean mayBeginLease(long nowNanos) {
+        return !isBlockedByOtherCluster() && (!recordedVoters.isAnswering() || isConfirmed(nowNanos));
+    }
+
+    /** Returns whether no other cluster can have taken over the record, or true if there is no record. */
+    boolean isConfirmed(long nowNanos) {
+        // Planted bug (simulation only): with the rule disabled, the locks of a replaced cluster stay valid.
+        return !recordedVoters.hasRecord()
+                || confirmation.isValid(nowNanos)
+                || disabledRules.contains(DowningRule.CONFIRM_RECORD);
+    }
+
+    /** Returns whether this cluster must not act until it has taken over the record from another one. */
+    boolean isBlockedByOtherCluster() {
+        return hasFoundOtherCluster && recordedVoters.record().voters().isEmpty();
     }
 
     /**
@@ -164,22 +266,36 @@ final class ClusterRecordUpdater {
     }
 
     /**
-     * Retries a write whose outcome is unknown, or writes membership changes once it is this node's turn. Otherwise,
-     * reads the record periodically while this node has no lease or no record.
+     * Retries a write whose outcome is unknown, writes membership changes once it is this node's turn, or cancels a
+     * challenge. Otherwise, reads the record if that is due.
      */
     void syncRecord(long nowNanos, Census census, boolean hasLease, List<DowningOutput> outputs) {
         if (!isEnabled || isAwaitingStore) {
             return;
         }
+        if (isBlockedByOtherCluster() && !challenge.hasSucceeded()) {
+            challengeOtherCluster(nowNanos, census, outputs);
+            return;
+        }
         Optional<ClusterRecord> pendingWrite = recordedVoters.pendingWrite();
         if (pendingWrite.isPresent()) {
-            if (nowNanos - lastRequestNanos >= intervalNanos) {
+            if (isRetryDue(nowNanos)) {
                 requestWrite(nowNanos, pendingWrite.get(), outputs);
             }
             return;
         }
         evicted.retainAll(recordedVoters.formerMembers());
         Optional<ClusterRecord> next = recordedVoters.computeNextRecord(census, hasLease);
+        ClusterRecord current = recordedVoters.record();
+        boolean isVoter = current.voters().contains(self);
+        if (next.isEmpty() && isVoter && !recordedVoters.isAnswering() && areAllAnswering(current.voters())) {
+            next = Optional.of(rewrite(current));
+        }
+        // Planted bug (simulation only): with the rule disabled, a living cluster is replaced.
+        boolean mustAnswer = hasFoundChallenge
+                && isVoter
+                && RecordMarks.isChallenged(current)
+                && !disabledRules.contains(DowningRule.ANSWER_CHALLENGES);
         if (next.isEmpty()) {
             isRecordStale = false;
         } else if (!isRecordStale) {
@@ -188,11 +304,52 @@ final class ClusterRecordUpdater {
         }
         if (next.isPresent() && nowNanos - staleSinceNanos >= writeDelayNanos(census)) {
             requestWrite(nowNanos, next.get(), outputs);
-        } else if ((!hasLease || !recordedVoters.hasRecord())
-                && nowNanos - lastRequestNanos >= READ_EVERY_INTERVALS * intervalNanos) {
+        } else if (mustAnswer) {
+            requestWrite(nowNanos, rewrite(current), outputs);
+        } else if (isReadDue(nowNanos, hasLease)) {
             markRequestSent(nowNanos);
             outputs.add(new DowningOutput.ReadRecord());
         }
+    }
+
+    /** A node that is not up yet only reads, because its view may still lack the members that the record lists. */
+    private void challengeOtherCluster(long nowNanos, Census census, List<DowningOutput> outputs) {
+        if (isRetryDue(nowNanos)) {
+            markRequestSent(nowNanos);
+            outputs.add(challenge
+                    .nextWrite(nowNanos)
+                    .filter(next -> census.hasBeenUp(self))
+                    .<DowningOutput>map(DowningOutput.WriteRecord::new)
+                    .orElseGet(DowningOutput.ReadRecord::new));
+        }
+    }
+
+    private boolean isReadDue(long nowNanos, boolean hasLease) {
+        if ((!hasLease || !recordedVoters.hasRecord())
+                && nowNanos - lastRequestNanos >= READ_EVERY_INTERVALS * intervalNanos) {
+            return true;
+        }
+        SortedSet<NodeId> voters = recordedVoters.record().voters();
+        return !voters.isEmpty()
+                && confirmation.ageNanos(nowNanos)
+                        >= REFRESH_AGE_NANOS * (voters.first().equals(self) ? 1 : 2)
+                && (!isRequestTimed || isRetryDue(nowNanos));
+    }
+
+    private boolean isRetryDue(long nowNanos) {
+        return nowNanos - lastRequestNanos >= Math.min(intervalNanos, MAX_RETRY_DELAY_NANOS);
+    }
+
+    private static ClusterRecord rewrite(ClusterRecord record) {
+        return record.next(record.clusterId(), record.voters(), record.out());
+    }
+
+    private boolean areAllAnswering(SortedSet<NodeId> voters) {
+        return voters.stream()
+                .allMatch(node -> node.equals(self)
+                        || answeringMembers.contains(node)
+                        || (recordedVoters.isAnswering()
+                                && recordedVoters.record().voters().contains(node)));
     }
 
     /**
@@ -205,19 +362,23 @@ final class ClusterRecordUpdater {
         return turn * intervalNanos + (recordedVoters.hasUnseenVoter(census) ? leaseNanos : 0);
     }
 
-    private void requestWrite(long nowNanos, ClusterRecord next, List<DowningOutput> outputs) {
+    /** Every write also cancels a challenge. */
+    private void requestWrite(long nowNanos, ClusterRecord unmarked, List<DowningOutput> outputs) {
+        ClusterRecord next = RecordMarks.reset(unmarked, areAllAnswering(unmarked.voters()));
         markRequestSent(nowNanos);
         recordedVoters.setPendingWrite(next);
         outputs.add(new DowningOutput.WriteRecord(next));
     }
 
     private void markRequestSent(long nowNanos) {
+        isRequestTimed = true;
         isAwaitingStore = true;
         lastRequestNanos = nowNanos;
     }
 
     void retainMembers(Collection<NodeId> members) {
         recordAwareMembers.retainAll(members);
+        answeringMembers.retainAll(members);
         evicted.retainAll(members);
     }
 }

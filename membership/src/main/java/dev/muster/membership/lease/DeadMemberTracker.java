@@ -2,7 +2,6 @@ package dev.muster.membership.lease;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
-import dev.muster.membership.downing.Picture;
 import java.util.Collection;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -10,9 +9,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Tracks which members are proven dead, and schedules the port probes that supply the proof. A member is dead if its
- * host refuses connections to its port, if its supervisor or its file lock shows that its process has exited, or if a
- * restarted node has taken over its address. A timeout is never proof. Not thread safe.
+ * Tracks which members are proven dead, and schedules the probes that supply the proof. A member is dead if its
+ * supervisor or its file lock shows that its process has exited, or if its port refuses a connection that the operator
+ * has declared direct. Weaker evidence goes to {@link ExitHints}. Not thread safe.
  */
 public final class DeadMemberTracker {
     /**
@@ -32,8 +31,6 @@ public final class DeadMemberTracker {
     private final SortedSet<NodeId> probesInFlight = new TreeSet<>();
 
     private final SortedSet<NodeId> reportedExited = new TreeSet<>();
-    private final SortedSet<NodeId> seenBySwim = new TreeSet<>();
-    private final SortedSet<NodeId> restarted = new TreeSet<>();
     private final SortedSet<NodeId> outlived = new TreeSet<>();
     private final SortedMap<NodeId, Long> connectionClosedNanos = new TreeMap<>();
 
@@ -87,21 +84,6 @@ public final class DeadMemberTracker {
         probesInFlight.remove(node);
     }
 
-    /**
-     * Detects restarted members. A different node at a member's address proves that the member has exited, but only if
-     * SWIM listed the member earlier. Otherwise the member may be the newer of the two, because Pekko can report a new
-     * member before SWIM does.
-     */
-    void onViewChanged(Picture picture) {
-        seenBySwim.addAll(picture.statuses().keySet());
-        restarted.clear();
-        for (NodeId node : seenBySwim) {
-            if (picture.isAnotherThere(node)) {
-                restarted.add(node);
-            }
-        }
-    }
-
     void markExitReported(NodeId node) {
         reportedExited.add(node);
     }
@@ -113,8 +95,7 @@ public final class DeadMemberTracker {
     boolean isDead(NodeId node) {
         ProbeResult lastProbe = lastProbes.get(node);
         return reportedExited.contains(node)
-                || restarted.contains(node)
-                || (lastProbe != null && lastProbe.portStatus() == PortStatus.REFUSED);
+                || (lastProbe != null && lastProbe.portStatus() == PortStatus.REFUSED_DIRECTLY);
     }
 
     /** Returns the members that are proven dead and have not been downed yet. */
@@ -126,9 +107,8 @@ public final class DeadMemberTracker {
 
     private SortedSet<NodeId> findDeadNodes() {
         SortedSet<NodeId> dead = new TreeSet<>(reportedExited);
-        dead.addAll(restarted);
         lastProbes.forEach((node, lastProbe) -> {
-            if (lastProbe.portStatus() == PortStatus.REFUSED) {
+            if (lastProbe.portStatus() == PortStatus.REFUSED_DIRECTLY) {
                 dead.add(node);
             }
         });
@@ -160,16 +140,16 @@ public final class DeadMemberTracker {
         lastProbes.keySet().retainAll(members);
         probesInFlight.retainAll(members);
         reportedExited.retainAll(members);
-        seenBySwim.retainAll(members);
-        restarted.retainAll(members);
         outlived.retainAll(members);
         connectionClosedNanos.keySet().retainAll(members);
     }
 
     /** The result of trying to connect to a member's port. */
     public enum PortStatus {
-        /** The member's host refused the connection, which proves that the process has exited. */
+        /** The connection was refused, either by the member's host or by something in between. */
         REFUSED,
+        /** A connection that the operator has declared direct was refused, which proves that the process has exited. */
+        REFUSED_DIRECTLY,
         /** The connection was accepted. */
         OPEN,
         /**

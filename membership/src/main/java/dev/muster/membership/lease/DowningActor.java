@@ -12,6 +12,7 @@ import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.wire.ControlFrame;
 import dev.muster.membership.wire.ControlTransport;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -41,6 +42,8 @@ import org.jspecify.annotations.Nullable;
 final class DowningActor extends AbstractBehavior<DowningActor.Command> implements DowningOutput.Handler {
     /** The number of ticks per lease period, which gives five ticks per renewal interval. */
     private static final int TICKS_PER_LEASE = 30;
+    /** A challenge must be answered in a fixed time, however long the lease is. */
+    private static final Duration MAX_TICK_INTERVAL = Duration.ofSeconds(1);
 
     private static final Duration MISSING_TABLE_RETRY_DELAY = Duration.ofMinutes(1);
 
@@ -70,6 +73,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
 
     private enum AsyncResult implements Command {
         STORE_FAILED,
+        NO_STORE_ACCESS,
         EXTERNAL_LEASE_ACQUIRED,
         EXTERNAL_LEASE_DENIED
     }
@@ -113,16 +117,20 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     private @Nullable RecordStoreAttached recordStore;
     private ClusterRecord lastStoredRecord = ClusterRecord.NONE;
     private boolean isShuttingDown;
+    private boolean wasUnconfirmed;
 
     private DowningActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
         super(context);
         context.setLoggerName(DowningActor.class);
         this.setup = setup;
         this.downing = new DowningStateMachine(setup.self(), setup.settings(), nowNanos());
+        downing.useOwnRenewalNumbers();
         this.timers = timers;
-        this.exitWatcher = new MemberExitWatcher(context, setup.probeExecutor());
+        this.exitWatcher = new MemberExitWatcher(context, setup.extension().fileLocks(), setup.probeExecutor());
         this.viewBuilder = new ClusterViewBuilder(setup.cluster().selfDataCenter());
-        timers.startTimerWithFixedDelay(Timer.TICK, setup.settings().lease().dividedBy(TICKS_PER_LEASE));
+        timers.startTimerWithFixedDelay(
+                Timer.TICK,
+                Collections.min(List.of(setup.settings().lease().dividedBy(TICKS_PER_LEASE), MAX_TICK_INTERVAL)));
         ActorRef quarantineAdapter = Adapter.toClassic(context.messageAdapter(
                 ThisActorSystemQuarantinedEvent.class,
                 event -> new Quarantined(MembershipView.toNodeId(event.remoteAddress()))));
@@ -157,6 +165,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
                 .onMessage(RecordStoreAttached.class, this::onRecordStoreAttached)
                 .onMessage(StoreReplied.class, reply -> onStoreReply(reply.storedRecord()))
                 .onMessageEquals(AsyncResult.STORE_FAILED, () -> perform(downing.onStoreFailure(nowNanos())))
+                .onMessageEquals(AsyncResult.NO_STORE_ACCESS, () -> perform(downing.onNoStoreAccess(nowNanos())))
                 .onMessageEquals(Timer.TICK, this::onTick)
                 .onMessageEquals(Timer.ASK_STORE, this::readRecord)
                 .onMessageEquals(Timer.ACQUIRE, this::acquireExternalLease)
@@ -169,7 +178,11 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     private Behavior<Command> onTick() {
-        if (setup.isDryRun() && downing.hasObsoleteDecision()) {
+        if (setup.extension().hasUnleasedActors()) {
+            downing.onUnleasedActorsStarted();
+        }
+        logConfirmationChange();
+        if (setup.isDryRun() && downing.hasObsoleteDecision(nowNanos())) {
             downing = downing.createReplacement(nowNanos());
             return perform(downing.onViewChanged(nowNanos(), viewBuilder.build()));
         }
@@ -180,6 +193,21 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             return perform(downing.onMachineSuspended(nowNanos()));
         }
         return perform(downing.tick(nowNanos()));
+    }
+
+    private void logConfirmationChange() {
+        long nowNanos = nowNanos();
+        if (!downing.hasLease(nowNanos) || wasUnconfirmed != downing.mayHoldLocks(nowNanos)) {
+            return;
+        }
+        wasUnconfirmed = !wasUnconfirmed;
+        if (wasUnconfirmed) {
+            OneLineLogger.of(getContext())
+                    .warn("Locks and leaders on this node are suspended until a member can read the cluster record. "
+                            + "Check that the store is reachable.");
+        } else {
+            OneLineLogger.of(getContext()).info("The cluster record is confirmed, so locks and leaders resume");
+        }
     }
 
     private Behavior<Command> onFrame(ControlFrame frame) {
@@ -218,6 +246,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
      */
     private Behavior<Command> onPostStop() {
         setup.extension().setLeaseExpiry(nowNanos());
+        setup.extension().setLockExpiry(nowNanos());
         if (!setup.cluster().isTerminated()) {
             SwimExtension.stopNode(setup.cluster());
         }
@@ -225,6 +254,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     private Behavior<Command> perform(List<DowningOutput> outputs) {
+        setup.extension().setLockExpiry(downing.lockExpiryNanos());
         outputs.forEach(output -> output.dispatchTo(this));
         return this;
     }
@@ -254,6 +284,12 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
 
     @Override
     public void onLeaseLost(DowningOutput.LeaseLost output) {
+        if (output.missingGrantors().isEmpty()) {
+            OneLineLogger.of(getContext())
+                    .warn("This node lost its lease and has stopped serving until the cluster record in the store is "
+                            + "confirmed. Check that the store is reachable, and whether this node was paused.");
+            return;
+        }
         OneLineLogger.of(getContext())
                 .warn(
                         "This node lost its lease and has stopped serving because the members {} did not "
@@ -343,7 +379,13 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
                 .pipeToSelf(
                         request,
                         (storedRecord, failure) ->
-                                storedRecord != null ? new StoreReplied(storedRecord) : AsyncResult.STORE_FAILED);
+                                storedRecord != null ? new StoreReplied(storedRecord) : classifyFailure(failure));
+    }
+
+    private static AsyncResult classifyFailure(Throwable failure) {
+        boolean hasNoAccess =
+                failure instanceof NoStoreAccessException || failure.getCause() instanceof NoStoreAccessException;
+        return hasNoAccess ? AsyncResult.NO_STORE_ACCESS : AsyncResult.STORE_FAILED;
     }
 
     private Behavior<Command> onStoreReply(ClusterRecord storedRecord) {

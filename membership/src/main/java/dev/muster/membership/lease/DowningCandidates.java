@@ -13,11 +13,12 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
- * Selects the members that this node claims for downing, and when. A dead member is a candidate immediately, and an
- * unreachable member once the set of unreachable members is stable. The surviving members take turns in address order,
- * so that normally only one of them makes the claims. Not thread safe.
+ * Selects the members that this node claims for downing, and when. A member that is proven or presumed dead is a
+ * candidate immediately, and an unreachable member once the set of unreachable members is stable. The surviving members
+ * take turns in address order, so that normally only one of them makes the claims. Not thread safe.
  */
 final class DowningCandidates {
     /**
@@ -76,11 +77,17 @@ final class DowningCandidates {
             Picture picture,
             Judgement judgement,
             DowningDecisions decisions,
+            SortedSet<NodeId> presumedDead,
             SortedSet<NodeId> evicted) {
         SortedMap<NodeId, Claim.Kind> claims = findCandidates(nowNanos, picture, judgement);
+        SortedSet<NodeId> hinted = new TreeSet<>(presumedDead);
+        hinted.removeIf(node -> node.equals(self) || !picture.census().isIn(node));
+        // A hint comes last, because voters may reject it, unless they have already agreed to an eviction.
+        Split.among(hinted, evicted).forEach(node -> claims.putIfAbsent(node, Claim.Kind.DEAD));
         decisions.inheritedVictims().stream()
                 .filter(picture.census()::isIn)
                 .forEach(node -> claims.putIfAbsent(node, Claim.Kind.UNREACHABLE));
+        hinted.forEach(node -> claims.putIfAbsent(node, Claim.Kind.DEAD));
         candidateSinceNanos.keySet().retainAll(claims.keySet());
         claims.keySet().forEach(node -> candidateSinceNanos.putIfAbsent(node, nowNanos));
         if (!claims.isEmpty()) {

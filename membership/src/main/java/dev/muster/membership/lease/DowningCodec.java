@@ -61,9 +61,10 @@ public final class DowningCodec {
                     .forEach(remainingLease ->
                             frame.writeNode(remainingLease.node()).writeVarint(remainingLease.remainingNanos()));
             frame.writeVarint(vote.recordRevision());
-            if (!vote.outlived().isEmpty()) {
-                frame.writeVarint(vote.outlived().size());
-                vote.outlived().forEach(frame::writeNode);
+            frame.writeVarint(vote.outlived().size());
+            vote.outlived().forEach(frame::writeNode);
+            if (vote.confirmedNanos() != LeaseMessage.CHALLENGES_UNSUPPORTED) {
+                frame.writeVarint(vote.confirmedNanos());
             }
         } else if (packet.message() instanceof LeaseMessage.RecordUpdate update) {
             ClusterRecord record = update.record();
@@ -136,6 +137,9 @@ public final class DowningCodec {
         List<NodeId> outlived = frame.remaining() == 0
                 ? List.of()
                 : frame.readList(LeaseMessage.MAX_NODES, MIN_ENTRY_BYTES - 1, FrameReader::readNode);
-        return new LeaseMessage.Vote(number, grant, remainingLeases, recordRevision, outlived);
+        long confirmedNanos = frame.remaining() == 0
+                ? LeaseMessage.CHALLENGES_UNSUPPORTED
+                : frame.readVarintAtMost(RecordConfirmation.VALIDITY_NANOS);
+        return new LeaseMessage.Vote(number, grant, remainingLeases, recordRevision, outlived, confirmedNanos);
     }
 }

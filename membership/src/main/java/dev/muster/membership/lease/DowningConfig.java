@@ -27,7 +27,7 @@ public record DowningConfig(DowningSettings settings, Duration removalMargin) {
 
     private static final String TRANSPORT_KEY = "pekko.remote.artery.transport";
     private static final String HOSTS_ASK_FOR_LEASE_KEY = ROOT + ".hosts-ask-for-lease";
-    private static final String STOP_WITHIN_KEY = ROOT + ".stop-within";
+    static final String STOP_WITHIN_KEY = ROOT + ".stop-within";
 
     public DowningConfig {
         if (removalMargin.isNegative()) {
@@ -44,9 +44,7 @@ public record DowningConfig(DowningSettings settings, Duration removalMargin) {
     public static DowningConfig of(Config config) {
         try {
             requireTcp(config.getString(TRANSPORT_KEY));
-            if (!DirectConnections.isAuto(config)) {
-                config.getBoolean(DirectConnections.SETTING);
-            }
+            DirectConnections.areDirect(config); // Validates the value.
             String keyPrefix = ROOT + "." + SwimConfig.readProfileName(config, ROOT) + ".";
             Strategy strategy = readStrategy(config);
             boolean isLeaseEnforced =
@@ -58,7 +56,8 @@ public record DowningConfig(DowningSettings settings, Duration removalMargin) {
                             config.getDuration(keyPrefix + "stable-after"),
                             config.getDuration(keyPrefix + "lease"),
                             config.getDuration(keyPrefix + "guard"),
-                            isLeaseEnforced ? config.getDuration(keyPrefix + "give-up-after") : Duration.ZERO));
+                            isLeaseEnforced ? config.getDuration(keyPrefix + "give-up-after") : Duration.ZERO,
+                            isLeaseEnforced));
             return new DowningConfig(settings, isLeaseEnforced ? Duration.ZERO : config.getDuration(STOP_WITHIN_KEY));
         } catch (ConfigException invalid) {
             throw new IllegalArgumentException(String.valueOf(invalid.getMessage()), invalid);
@@ -68,7 +67,7 @@ public record DowningConfig(DowningSettings settings, Duration removalMargin) {
     private static void requireTcp(String transport) {
         if (transport.equalsIgnoreCase("aeron-udp")) {
             throw new IllegalArgumentException(TRANSPORT_KEY + " must be tcp or tls-tcp, was " + transport
-                    + ": Muster treats a member whose TCP port refuses connections as dead");
+                    + ": Muster detects the exit of a member through its TCP port");
         }
     }
 

@@ -96,10 +96,11 @@ final class DowningDecisions {
     /**
      * Withdraws pending decisions that no longer apply, because a victim is reachable again or has already been downed.
      */
-    void withdrawObsoleteDecisions(Census census, Judgement judgement) {
+    void withdrawObsoleteDecisions(Census census, Judgement judgement, SortedSet<NodeId> presumedDead) {
         pending.removeIf(decision -> !decision.victims().stream()
                 .allMatch(node -> census.isIn(node)
                         && (deadMembers.isDead(node)
+                                || presumedDead.contains(node)
                                 || judgement.victims().contains(node)
                                 || inheritedVictims.contains(node))));
     }
@@ -110,7 +111,7 @@ final class DowningDecisions {
      * them.
      */
     void onRecordChanged() {
-        pending.removeIf(decision -> decision.ground() == Decision.Ground.SPLIT);
+        pending.removeIf(decision -> !decision.victims().stream().allMatch(deadMembers::isDead));
     }
 
     /** Downs the victims of every pending decision that a quorum has acknowledged. */

@@ -34,9 +34,12 @@ public final class DowningExtension implements Extension {
     /** Runs callbacks, which may block, so that they cannot delay the lease renewals of {@link DowningActor}. */
     private final Executor callbackExecutor;
 
+    private final NodeFileLocks fileLocks;
     private final boolean isLeaseRequired;
     private volatile long leaseExpiryNanos = System.nanoTime();
     private volatile long removedLeaseExpiryNanos = leaseExpiryNanos;
+    private volatile long lockExpiryNanos = leaseExpiryNanos;
+    private volatile boolean hasUnleasedActors;
     private final CompletableFuture<Void> firstLease = new CompletableFuture<>();
     private final DecisionHistory decisions = new DecisionHistory();
     private final List<Consumer<Decision>> listeners = new CopyOnWriteArrayList<>();
@@ -48,6 +51,7 @@ public final class DowningExtension implements Extension {
     DowningExtension(ExtendedActorSystem system) {
         this.callbackExecutor = system.dispatchers().lookup(SwimExtension.BLOCKING_DISPATCHER);
         Config config = system.settings().config();
+        this.fileLocks = NodeFileLocks.of(config);
         this.isLeaseRequired =
                 MusterDowning.isConfiguredProvider(config) && !config.getBoolean(DowningConfig.DRY_RUN_KEY);
         if (!isLeaseRequired) {
@@ -67,6 +71,15 @@ public final class DowningExtension implements Extension {
     /** Returns whether this node holds a valid lease or needs none. */
     public boolean mayAct() {
         return !isLeaseRequired || leaseExpiryNanos - System.nanoTime() > 0;
+    }
+
+    /** Returns whether this node may act and no other cluster can have replaced its own. */
+    public boolean mayHoldLocks() {
+        return !isLeaseRequired || lockExpiryNanos - System.nanoTime() > 0;
+    }
+
+    public NodeFileLocks fileLocks() {
+        return fileLocks;
     }
 
     /** Returns how long this node may continue to act, which is practically unlimited if it needs no lease. */
@@ -158,6 +171,18 @@ public final class DowningExtension implements Extension {
 
     void setActor(ActorRef downingActor) {
         actor = downingActor;
+    }
+
+    void noteUnleasedActors() {
+        hasUnleasedActors = true;
+    }
+
+    boolean hasUnleasedActors() {
+        return hasUnleasedActors;
+    }
+
+    void setLockExpiry(long expiryNanos) {
+        lockExpiryNanos = expiryNanos;
     }
 
     void setLeaseExpiry(long expiryNanos) {

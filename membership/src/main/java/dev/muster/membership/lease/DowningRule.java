@@ -36,8 +36,14 @@ public enum DowningRule {
     ALLOCATIONS_SURVIVE,
     /** An unreachable member is downed only after its lease has expired. */
     LEASE_BEFORE_REMOVAL,
-    /** Only a refused connection proves that a process has exited; a timeout does not. */
+    /** A timeout does not prove that a process has exited. */
     SILENCE_IS_NO_PROOF,
+    /** A refused connection does not prove that a process has exited. */
+    REFUSAL_IS_NO_PROOF,
+    /** A member cancels a challenge of the cluster record. */
+    ANSWER_CHALLENGES,
+    /** Locks lapse, and a lost lease is not regained, unless the cluster record was confirmed recently. */
+    CONFIRM_RECORD,
     /** Even a dead member is downed only with the agreement of a quorum. */
     QUORUM_FOR_THE_DEAD,
     /** A decision lists its victims in sorted order, regardless of the order in which they were detected. */

@@ -1,6 +1,7 @@
 package dev.muster.membership.lease;
 
 import dev.muster.membership.downing.KeepMajority;
+import dev.muster.membership.downing.LeaseMajority;
 import dev.muster.membership.downing.Strategy;
 import java.time.Duration;
 
@@ -18,13 +19,28 @@ import java.time.Duration;
  * @param giveUpAfter how long a node on the losing side waits for the partition to heal before it downs itself. Waiting
  *     is safe because the node has no lease. The value is zero if the node hosts actors that do not check the lease,
  *     since it must then stop at once. The default is 5 s (local), 20 s (lan) or 60 s (wan)
+ * @param isLeaseEnforced whether a node stops acting when its lease expires. If not, only a removal margin separates the
+ *     two sides of a partition
  */
 public record DowningSettings(
-        Strategy strategy, Duration stableAfter, Duration lease, Duration guard, Duration giveUpAfter) {
+        Strategy strategy,
+        Duration stableAfter,
+        Duration lease,
+        Duration guard,
+        Duration giveUpAfter,
+        boolean isLeaseEnforced) {
     private static final Duration MIN_LEASE = Duration.ofMillis(100);
     private static final Duration MAX_LEASE = Duration.ofMinutes(10);
     private static final int MAX_LEASE_TO_GUARD_RATIO = 100;
     private static final int RENEWALS_PER_LEASE = 6;
+    /** Long enough to break a tie, during which the winning half has no lease either. */
+    private static final int LEASES_UNTIL_UNLEASED_ACTORS_STOP = 5;
+
+    /** Creates settings for nodes that check their lease. */
+    public DowningSettings(
+            Strategy strategy, Duration stableAfter, Duration lease, Duration guard, Duration giveUpAfter) {
+        this(strategy, stableAfter, lease, guard, giveUpAfter, !(strategy instanceof LeaseMajority));
+    }
 
     /** Validates the ranges, including that the guard is large enough to cover some clock drift. */
     public DowningSettings {
@@ -56,6 +72,11 @@ public record DowningSettings(
                 Duration.ofSeconds(3),
                 Duration.ofMillis(500),
                 Duration.ofSeconds(20));
+    }
+
+    /** Returns how long a node may run without a lease if some of its actors do not check the lease. */
+    Duration unleasedActorTimeout() {
+        return lease.multipliedBy(LEASES_UNTIL_UNLEASED_ACTORS_STOP);
     }
 
     Duration renewInterval() {

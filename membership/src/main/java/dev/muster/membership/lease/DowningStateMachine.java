@@ -33,7 +33,7 @@ import java.util.TreeSet;
  * <pre>{@code
  * unreachable for stable-after, and this side survives --> UNREACHABLE --.
  *                                                                        | the grants of a
- * port refuses connections ------------------------------> DEAD ---------| quorum have
+ * a hint of an exit, and no renewal for a lease period --> DEAD ---------| quorum have
  *                                                                        | expired
  * supervisor or file lock reports the exit --------------> EXIT_REPORTED |
  *                                                                        v
@@ -44,19 +44,27 @@ import java.util.TreeSet;
  * renewals of other nodes. {@link DowningCandidates} selects the members to claim, {@link ClaimTracker} collects the
  * votes on those claims, and {@link DowningDecisions} downs the members. {@link RecordedVoters} and
  * {@link ClusterRecordUpdater} handle the cluster record in the store, which breaks ties and lets the survivors of a
- * dead majority continue.
+ * dead majority continue. {@link RecordConfirmation} tracks for how long no other cluster can have replaced this one.
+ *
+ * <p>Only proof that a process has exited, kept by {@link DeadMemberTracker}, skips the wait for its lease. Facts about
+ * its address are mere {@link ExitHints}.
  *
  * <p>The safety argument is in docs/internals/split-brain.md. In short, both a lease and a claim need a quorum, any two
  * quorums share a voter, and that voter grants no lease after it has accepted the claim.
  */
 @Pure
 public final class DowningStateMachine {
+    private static final long UID_MULTIPLIER = 0x9E3779B97F4A7C15L;
+    private static final int RENEWAL_START_BITS = 41;
+
     private final NodeId self;
     private final DowningSettings settings;
     private final Set<DowningRule> disabledRules;
     private final LeaseHolder holder;
     private final RenewalScheduler renewals;
     private final DeadMemberTracker deadMembers;
+    private final ExitHints exitHints;
+    private final RecordConfirmation confirmation;
     private final LeaseGrantor grantor;
     private final DowningCandidates candidates;
     private final ClaimTracker claimTracker = new ClaimTracker();
@@ -88,13 +96,19 @@ public final class DowningStateMachine {
         this.disabledRules.addAll(disabledRules);
         this.deadMembers = new DeadMemberTracker(settings.renewInterval().toNanos());
         this.recordedVoters = new RecordedVoters(self, this.disabledRules);
-        this.recordUpdater = new ClusterRecordUpdater(self, recordedVoters, settings, nowNanos);
-        this.holder = new LeaseHolder(self, settings, deadMembers, recordedVoters, this.disabledRules, nowNanos);
+        this.exitHints = new ExitHints(settings);
+        this.confirmation = new RecordConfirmation(nowNanos);
+        this.recordUpdater =
+                new ClusterRecordUpdater(self, recordedVoters, confirmation, settings, this.disabledRules, nowNanos);
+        this.holder = new LeaseHolder(
+                self, settings, deadMembers, recordedVoters, recordUpdater, this.disabledRules, nowNanos);
         this.renewals = new RenewalScheduler(self, settings, holder, this.disabledRules, nowNanos);
         this.grantor = new LeaseGrantor(
                 self,
                 deadMembers,
+                exitHints,
                 recordedVoters,
+                confirmation,
                 settings.lease().plus(settings.guard()).toNanos(),
                 nowNanos);
         this.candidates = new DowningCandidates(self, settings, deadMembers, this.disabledRules, nowNanos);
@@ -102,6 +116,14 @@ public final class DowningStateMachine {
         this.decisions = new DowningDecisions(self, deadMembers, claimTracker, holder, grantor, this.disabledRules);
         this.judgement = Judgement.of(picture, settings.strategy());
         this.publishedExpiryNanos = nowNanos;
+    }
+
+    /**
+     * Numbers the renewals from a start that depends on this node's uid. Call this before the first input. A vote is sent
+     * to an address, so one for another node at this address could otherwise be taken for a grant.
+     */
+    public void useOwnRenewalNumbers() {
+        renewalNumber = (self.uid() * UID_MULTIPLIER) >>> (Long.SIZE - RENEWAL_START_BITS);
     }
 
     /**
@@ -120,7 +142,7 @@ public final class DowningStateMachine {
         judgement = Judgement.of(next, recordUpdater.effectiveStrategy(picture.census()));
         suspected = next.doubted();
         holder.onViewChanged(nowNanos, next.census());
-        deadMembers.onViewChanged(next);
+        exitHints.onViewChanged(nowNanos, next);
         grantor.onViewChanged(nowNanos, previous, next);
         if (!previous.census().present().equals(next.census().present())) {
             renewals.requestImmediateRenewal();
@@ -139,8 +161,8 @@ public final class DowningStateMachine {
      * Handles the cluster record that the store returned for a read or a write.
      *
      * <p>If the record belongs to another cluster of the same name and this cluster was recorded before, this cluster
-     * has been replaced and the node downs itself. If this cluster was never recorded, because nodes without record
-     * support formed it, it takes over the record once at least half of the recorded voters have been restarted.
+     * has been replaced and the node downs itself. If this cluster was never recorded, because nodes without a store
+     * formed it, it takes over the record after a {@link RecordChallenge}.
      */
     public List<DowningOutput> onStoreReply(long nowNanos, ClusterRecord storedRecord) {
         List<DowningOutput> outputs = new ArrayList<>();
@@ -148,16 +170,16 @@ public final class DowningStateMachine {
         if (!isOwnCluster && !recordedVoters.record().voters().isEmpty()) {
             downSelfAsLost(nowNanos, outputs);
         } else if (!isOwnCluster) {
-            long restartedVoters = storedRecord.voters().stream()
-                    .filter(picture::isAnotherThere)
-                    .count();
-            boolean isOtherClusterGone =
-                    2 * restartedVoters >= storedRecord.voters().size();
-            applyRecord(nowNanos, isOtherClusterGone ? storedRecord.without() : ClusterRecord.NONE, outputs);
-        } else if (applyRecord(nowNanos, storedRecord, outputs)) {
-            recordUpdater.broadcastRecord(storedRecord, picture.census().present(), outputs);
+            if (recordUpdater.onOtherRecord(nowNanos, storedRecord, picture)) {
+                applyRecord(nowNanos, storedRecord.without(), outputs);
+            }
+        } else {
+            recordUpdater.onOwnRecord(storedRecord);
+            if (applyRecord(nowNanos, storedRecord, outputs)) {
+                recordUpdater.broadcastRecord(storedRecord, picture.census().present(), outputs);
+            }
+            holder.updateLease(nowNanos);
         }
-        recordUpdater.onRequestCompleted();
         return advance(nowNanos, outputs);
     }
 
@@ -166,8 +188,19 @@ public final class DowningStateMachine {
      * applied later.
      */
     public List<DowningOutput> onStoreFailure(long nowNanos) {
-        recordUpdater.onRequestCompleted();
+        recordUpdater.onRequestFailed(true);
         return advance(nowNanos, new ArrayList<>());
+    }
+
+    /** Handles a store request that failed with a {@link NoStoreAccessException}. */
+    public List<DowningOutput> onNoStoreAccess(long nowNanos) {
+        recordUpdater.onRequestFailed(false);
+        return advance(nowNanos, new ArrayList<>());
+    }
+
+    /** Notes that this node hosts actors that do not check the lease, so that it stops within their removal margin. */
+    public void onUnleasedActorsStarted() {
+        holder.onUnleasedActorsStarted();
     }
 
     /**
@@ -185,7 +218,6 @@ public final class DowningStateMachine {
                 grantor.onRenewal(nowNanos, from, renewal, decisions.inheritedVictims(), outputs);
                 recordUpdater.onRenewal(from, renewal.recordRevision(), outputs);
             } else if (message instanceof LeaseMessage.Vote vote) {
-                recordUpdater.noteRecordSupport(from, vote.recordRevision());
                 onVote(nowNanos, from, vote);
             } else if (message instanceof LeaseMessage.RecordUpdate update) {
                 recordUpdater.noteRecordSupport(from, update.number());
@@ -203,10 +235,14 @@ public final class DowningStateMachine {
 
     /** Handles the result of a {@link DowningOutput.ProbePort}. */
     public List<DowningOutput> onPortProbed(long nowNanos, NodeId node, PortStatus portStatus) {
-        // Planted bug (simulation only): with the rule disabled, a timeout counts as proof that the process has exited.
-        boolean provesExit = portStatus == PortStatus.REFUSED
+        // Planted bug (simulation only): with a rule disabled, a refusal or a timeout counts as proof of an exit.
+        boolean provesExit = portStatus == PortStatus.REFUSED_DIRECTLY
+                || (portStatus == PortStatus.REFUSED && disabledRules.contains(DowningRule.REFUSAL_IS_NO_PROOF))
                 || (portStatus == PortStatus.INCONCLUSIVE && disabledRules.contains(DowningRule.SILENCE_IS_NO_PROOF));
-        deadMembers.onProbeResult(nowNanos, node, provesExit ? PortStatus.REFUSED : portStatus);
+        deadMembers.onProbeResult(nowNanos, node, provesExit ? PortStatus.REFUSED_DIRECTLY : portStatus);
+        if (portStatus == PortStatus.REFUSED) {
+            exitHints.add(nowNanos, node);
+        }
         List<DowningOutput> outputs = new ArrayList<>();
         if (provesExit) {
             grantor.onDeathConfirmed(nowNanos, node, decisions.inheritedVictims(), outputs);
@@ -216,10 +252,11 @@ public final class DowningStateMachine {
 
     /**
      * Handles the closing of a liveness connection to {@code node}. This proves nothing, but it is the earliest sign of
-     * a process exit, so it triggers a port probe.
+     * a process exit, so it counts as a hint and triggers a probe.
      */
     public List<DowningOutput> onConnectionClosed(long nowNanos, NodeId node) {
         deadMembers.onConnectionClosed(nowNanos, node);
+        exitHints.add(nowNanos, node);
         return advance(nowNanos, new ArrayList<>());
     }
 
@@ -283,6 +320,7 @@ public final class DowningStateMachine {
     public List<DowningOutput> onMachineSuspended(long nowNanos) {
         holder.dropLease(nowNanos);
         deadMembers.forgetOutlived();
+        recordUpdater.onMachineSuspended(nowNanos);
         renewals.requestImmediateRenewal();
         return advance(nowNanos, new ArrayList<>());
     }
@@ -291,10 +329,11 @@ public final class DowningStateMachine {
      * Returns whether this state machine has decided to down a member although all members are now reachable and alive.
      * This happens in a dry run, where decisions are not carried out.
      */
-    public boolean hasObsoleteDecision() {
+    public boolean hasObsoleteDecision(long nowNanos) {
         boolean hasDecided = hasDownedSelf || !decisions.decidedVictims().isEmpty();
         return hasDecided
                 && judgement.verdict() == Verdict.KEEP_ALL
+                && exitHints.findPresumedDead(nowNanos).isEmpty()
                 && deadMembers.findDeadMembers(picture.census()).isEmpty();
     }
 
@@ -320,9 +359,16 @@ public final class DowningStateMachine {
         living.removeIf(node -> !node.equals(self) && deadMembers.isDead(node));
         renewals.send(nowNanos, renewal, living, outputs);
         holder.onRenewalSent(nowNanos, renewalNumber);
+        if (recordedVoters.hasRecord()) {
+            confirmation.onRenewalSent(nowNanos, renewalNumber);
+        }
     }
 
     private void onVote(long nowNanos, NodeId from, LeaseMessage.Vote vote) {
+        if (vote.number() > renewalNumber) {
+            return; // It answers another node at this address.
+        }
+        recordUpdater.onVote(from, vote);
         claimTracker.onVote(nowNanos, from, vote);
         boolean isBarred = recordedVoters.hasRecord() && grantor.hasAcceptedClaimOn(from);
         boolean isRecordCurrent =
@@ -333,11 +379,14 @@ public final class DowningStateMachine {
     }
 
     private boolean applyRecord(long nowNanos, ClusterRecord next, List<DowningOutput> outputs) {
+        boolean mayHideGrants = recordedVoters.mayHideGrants(next);
         if (!recordedVoters.updateIfNewer(next)) {
             return false;
         }
-        grantor.onVotersChanged(nowNanos);
-        decisions.onRecordChanged();
+        if (mayHideGrants) {
+            grantor.onVotersChanged(nowNanos);
+            decisions.onRecordChanged();
+        }
         renewals.requestImmediateRenewal();
         judgement = Judgement.of(picture, recordUpdater.effectiveStrategy(picture.census()));
         SortedSet<NodeId> evicted = picture.census().staying();
@@ -368,7 +417,7 @@ public final class DowningStateMachine {
                 grantor.onVotersChanged(nowNanos);
             }
             trackOutlivedMembers(nowNanos, outputs);
-            decisions.withdrawObsoleteDecisions(picture.census(), judgement);
+            decisions.withdrawObsoleteDecisions(picture.census(), judgement, exitHints.findPresumedDead(nowNanos));
             updateClaims(nowNanos);
             if (renewals.isDue(nowNanos)) {
                 sendRenewal(nowNanos, outputs);
@@ -376,8 +425,9 @@ public final class DowningStateMachine {
             renewals.sendDeferredIfNoQuorum(nowNanos, outputs);
             recordUpdater.evictClaimedMembersIfNoQuorum(
                     nowNanos, picture.census(), claimTracker, decisions, deadMembers.outlived(), outputs);
-            if (recordedVoters.hasNoVotersLeft(picture.census())) {
-                holder.dropLease(nowNanos); // Another cluster may form as soon as the record has no voters.
+            // Another cluster may form as soon as the record has no voters.
+            if (recordedVoters.hasNoVotersLeft(picture.census()) || recordUpdater.isBlockedByOtherCluster()) {
+                holder.dropLease(nowNanos);
             }
             // A node that is about to down itself must not write, because its view may lack a decision to down a
             // member.
@@ -387,7 +437,7 @@ public final class DowningStateMachine {
             decideReadyClaims(nowNanos, outputs);
             decisions.executeAcknowledgedDecisions(nowNanos, outputs);
             reportLeaseTransition(nowNanos, outputs);
-            holder.findSelfDowningReason(nowNanos, judgement)
+            holder.findSelfDowningReason(nowNanos, judgement, isWaitingForStore())
                     .ifPresent(ground -> downSelf(nowNanos, ground, List.of(self), outputs));
             externalLease.tick(nowNanos, !judgement.victims().isEmpty(), outputs);
         }
@@ -396,6 +446,15 @@ public final class DowningStateMachine {
             outputs.add(new DowningOutput.LeaseExpiryChanged(publishedExpiryNanos));
         }
         return outputs;
+    }
+
+    /**
+     * Returns whether the store is unavailable and its return may give this node a lease. That is not so on the losing
+     * side of a partition, unless the other side is proven dead.
+     */
+    private boolean isWaitingForStore() {
+        return recordUpdater.isStoreFailing()
+                && (!judgement.isLost() || !deadMembers.outlived().isEmpty());
     }
 
     /**
@@ -439,7 +498,13 @@ public final class DowningStateMachine {
 
     private void updateClaims(long nowNanos) {
         if (claimTracker.replaceClaims(
-                candidates.computeClaims(nowNanos, picture, judgement, decisions, recordUpdater.evicted()),
+                candidates.computeClaims(
+                        nowNanos,
+                        picture,
+                        judgement,
+                        decisions,
+                        exitHints.findPresumedDead(nowNanos),
+                        recordUpdater.evicted()),
                 renewalNumber + 1)) {
             renewals.requestImmediateRenewal();
         }
@@ -447,7 +512,10 @@ public final class DowningStateMachine {
 
     private void decideReadyClaims(long nowNanos, List<DowningOutput> outputs) {
         List<NodeId> dead = decisions.findDeadReadyToDown(nowNanos);
-        List<NodeId> unreachable = decisions.findUnreachableReadyToDown(nowNanos);
+        // An evicted member stays claimed when it is down. A decision that included it would be withdrawn at once.
+        List<NodeId> unreachable = decisions.findUnreachableReadyToDown(nowNanos).stream()
+                .filter(picture.census()::isIn)
+                .toList();
         announceDecision(nowNanos, Decision.Ground.CRASH, dead, outputs);
         announceDecision(nowNanos, Decision.Ground.SPLIT, unreachable, outputs);
     }
@@ -483,6 +551,7 @@ public final class DowningStateMachine {
         decisions.retainMembers(members);
         grantor.retainMembers(members);
         deadMembers.retainMembers(members);
+        exitHints.retainMembers(members);
         claimTracker.retainMembers(members);
         recordUpdater.retainMembers(members);
     }
@@ -490,5 +559,15 @@ public final class DowningStateMachine {
     /** Returns whether this node holds a valid lease and may therefore act. */
     public boolean hasLease(long nowNanos) {
         return holder.hasLease(nowNanos);
+    }
+
+    /** Returns whether this node has a lease and no other cluster can have replaced its own, as locks require. */
+    public boolean mayHoldLocks(long nowNanos) {
+        return hasLease(nowNanos) && recordUpdater.isConfirmed(nowNanos);
+    }
+
+    /** Returns the time until which {@link #mayHoldLocks} is true if nothing is renewed. */
+    long lockExpiryNanos() {
+        return recordUpdater.isConfirmed(holder.expiryNanos()) ? holder.expiryNanos() : confirmation.expiryNanos();
     }
 }

@@ -25,6 +25,8 @@ import java.util.TreeSet;
 final class LeaseGrantor {
     private final NodeId self;
     private final DeadMemberTracker deadMembers;
+    private final ExitHints exitHints;
+    private final RecordConfirmation confirmation;
     private final long grantDurationNanos;
     private final RecordedVoters recordedVoters;
     private final SortedSet<NodeId> unreachableExiting = new TreeSet<>();
@@ -45,12 +47,16 @@ final class LeaseGrantor {
     LeaseGrantor(
             NodeId self,
             DeadMemberTracker deadMembers,
+            ExitHints exitHints,
             RecordedVoters recordedVoters,
+            RecordConfirmation confirmation,
             long grantDurationNanos,
             long nowNanos) {
         this.recordedVoters = recordedVoters;
         this.self = self;
         this.deadMembers = deadMembers;
+        this.exitHints = exitHints;
+        this.confirmation = confirmation;
         this.grantDurationNanos = grantDurationNanos;
         this.votersChangedNanos = nowNanos;
     }
@@ -105,6 +111,7 @@ final class LeaseGrantor {
         AcceptedClaims previous = claimsByClaimant.get(from);
         if (previous == null || renewal.number() > previous.renewal().number()) {
             deadMembers.onRenewalReceived(from);
+            exitHints.onRenewalReceived(nowNanos, from);
             sendVote(nowNanos, from, renewal, inheritedVictims, outputs);
         }
     }
@@ -137,7 +144,9 @@ final class LeaseGrantor {
             Claim.Kind previous = acceptedClaimsFrom(from).get(claim.node());
             if (isDenied && previous != null) {
                 accepted.put(claim.node(), previous);
-            } else if (!isDenied && !claim.node().equals(self) && acceptsClaim(nowNanos, claim, outputs)) {
+            } else if (!isDenied
+                    && !claim.node().equals(self)
+                    && (previous != null || acceptsClaim(nowNanos, claim, outputs))) {
                 accepted.put(claim.node(), claim.kind());
                 remainingLeases.add(new RemainingLease(claim.node(), remainingLeaseNanos(nowNanos, claim)));
             }
@@ -167,12 +176,13 @@ final class LeaseGrantor {
                         grant,
                         remainingLeases,
                         recordedVoters.record().revision(),
-                        outlived)));
+                        outlived,
+                        confirmation.ownRemainingNanos(nowNanos))));
     }
 
     /**
-     * Accepts a claim that a member's port is closed only if this node has proof of the death too, and otherwise starts
-     * a probe. All other claims are accepted without a check.
+     * Accepts a claim that a member is dead only if this node has proof of the death or misses the member's renewals
+     * too. Without proof, it also starts a probe. All other claims are accepted without a check.
      */
     private boolean acceptsClaim(long nowNanos, Claim claim, List<DowningOutput> outputs) {
         if (claim.kind() != Claim.Kind.DEAD || deadMembers.isDead(claim.node())) {
@@ -181,7 +191,7 @@ final class LeaseGrantor {
         if (deadMembers.startProbeIfDue(nowNanos, claim.node())) {
             outputs.add(new DowningOutput.ProbePort(claim.node()));
         }
-        return false;
+        return exitHints.isSilent(nowNanos, claim.node());
     }
 
     private long remainingLeaseNanos(long nowNanos, Claim claim) {

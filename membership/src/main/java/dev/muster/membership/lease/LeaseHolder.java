@@ -27,6 +27,8 @@ final class LeaseHolder {
     private final long leaseDurationNanos;
     private final OwnLease lease;
     private final JointQuorum jointQuorum;
+    private final ClusterRecordUpdater recordUpdater;
+
     private final SelfDowningTimer selfDowningTimer;
     /** The numbers of the renewals that have received a grant since the last {@link #countGrants}. */
     private final SortedSet<Long> uncountedRenewals = new TreeSet<>();
@@ -36,9 +38,11 @@ final class LeaseHolder {
             DowningSettings settings,
             DeadMemberTracker deadMembers,
             RecordedVoters recordedVoters,
+            ClusterRecordUpdater recordUpdater,
             Set<DowningRule> disabledRules,
             long nowNanos) {
         this.self = self;
+        this.recordUpdater = recordUpdater;
         this.disabledRules = disabledRules;
         this.leaseDurationNanos = settings.lease().toNanos();
         this.lease = new OwnLease(leaseDurationNanos, nowNanos);
@@ -126,7 +130,9 @@ final class LeaseHolder {
 
     /** Extends the lease if a quorum has granted one of the pending renewals. */
     void updateLease(long nowNanos) {
-        if (jointQuorum.isSelfVoter() && lease.extendFromNewestQuorum(jointQuorum::isQuorum)) {
+        if (jointQuorum.isSelfVoter()
+                && (lease.isValid(nowNanos) || recordUpdater.mayBeginLease(nowNanos))
+                && lease.extendFromNewestQuorum(jointQuorum::isQuorum)) {
             // Planted bug (simulation only): with the rule disabled, the lease runs from the grant and can outlast the
             // voters' wait.
             if (disabledRules.contains(DowningRule.LEASE_FROM_SENDING)) {
@@ -156,8 +162,10 @@ final class LeaseHolder {
      * Returns the reason why this node must down itself, if there is one. Quarantine is checked before the lease: a
      * node that a quorum has removed cannot hold a lease, so one that appears valid is left over from before the
      * machine was suspended.
+     *
+     * @param isWaitingForStore whether the store is unavailable and this node may get a lease once it is back
      */
-    Optional<Decision.Ground> findSelfDowningReason(long nowNanos, Judgement judgement) {
+    Optional<Decision.Ground> findSelfDowningReason(long nowNanos, Judgement judgement, boolean isWaitingForStore) {
         if (jointQuorum.isQuorumLostToQuarantine()) {
             return Optional.of(Decision.Ground.REMOVED);
         }
@@ -168,9 +176,16 @@ final class LeaseHolder {
         if (jointQuorum.isQuorumImpossible()) {
             return Optional.of(Decision.Ground.REMOVED);
         }
-        boolean hasTimedOut = selfDowningTimer.hasTimedOut(nowNanos, judgement);
+        if (isWaitingForStore && lease.isAnyGrantedBy(nowNanos, jointQuorum::isWholeCluster)) {
+            selfDowningTimer.reset(nowNanos); // No member is replacing this node.
+        }
+        boolean hasTimedOut = selfDowningTimer.hasTimedOut(nowNanos, judgement, isWaitingForStore);
         Decision.Ground ground = judgement.isLost() ? Decision.Ground.LOST : Decision.Ground.NO_LEASE;
         return hasTimedOut ? Optional.of(ground) : Optional.empty();
+    }
+
+    void onUnleasedActorsStarted() {
+        selfDowningTimer.onUnleasedActorsStarted();
     }
 
     /** Returns whether the remaining members could still form the joint quorum. */
@@ -233,6 +248,12 @@ final class LeaseHolder {
                             && isQuorum.test(renewal.grantors()));
         }
 
+        /** Returns whether {@link #isGrantedByQuorum} holds for any pending renewal. */
+        boolean isAnyGrantedBy(long nowNanos, Predicate<SortedSet<NodeId>> isQuorum) {
+            return pendingRenewals.stream()
+                    .anyMatch(renewal -> isGrantedByQuorum(nowNanos, renewal.renewalNumber(), isQuorum));
+        }
+
         /**
          * Extends the lease from the newest renewal that a quorum has granted, and discards that renewal and all older
          * ones. Returns whether there was such a renewal.
@@ -289,7 +310,10 @@ final class LeaseHolder {
      *
      * <p>The second limit is needed because a removed node is never readmitted and may never be notified: the members
      * that removed it send it nothing, and members that joined later have no record of it. Time during which this
-     * process was paused does not count. Not thread safe.
+     * process was paused or was waiting for the store does not count.
+     *
+     * <p>A node with actors that do not check the lease has a third limit, on which their {@link RemovalMargin} relies.
+     * It also applies while the store is unavailable. Not thread safe.
      */
     static final class SelfDowningTimer {
         /** Long enough for gossip to spread a new member to all others. */
@@ -298,20 +322,29 @@ final class LeaseHolder {
         private final long maxStepNanos;
         private final long losingSideTimeoutNanos;
         private final long maxTimeoutNanos;
+        private final long unleasedActorTimeoutNanos;
         private long lastCheckNanos;
         private long waitedNanos;
+        private long unleasedActorRunNanos;
+        private boolean hasUnleasedActors;
 
         SelfDowningTimer(DowningSettings settings, long nowNanos) {
             this.maxStepNanos = settings.renewInterval().toNanos();
             this.losingSideTimeoutNanos = settings.giveUpAfter().toNanos();
             this.maxTimeoutNanos =
                     Math.max(losingSideTimeoutNanos, settings.lease().toNanos() * MAX_LEASE_PERIODS);
+            this.unleasedActorTimeoutNanos = settings.unleasedActorTimeout().toNanos();
             this.lastCheckNanos = nowNanos;
+        }
+
+        void onUnleasedActorsStarted() {
+            hasUnleasedActors = true;
         }
 
         /** Restarts the timer, because this node has a lease or would have one if it were up. */
         void reset(long nowNanos) {
             waitedNanos = 0;
+            unleasedActorRunNanos = 0;
             lastCheckNanos = nowNanos;
         }
 
@@ -319,10 +352,13 @@ final class LeaseHolder {
          * Advances the timer and returns whether it has expired. Each call adds at most one renewal interval, which
          * excludes pauses.
          */
-        boolean hasTimedOut(long nowNanos, Judgement judgement) {
-            waitedNanos += Math.min(nowNanos - lastCheckNanos, maxStepNanos);
+        boolean hasTimedOut(long nowNanos, Judgement judgement, boolean isWaitingForStore) {
+            long stepNanos = Math.min(nowNanos - lastCheckNanos, maxStepNanos);
             lastCheckNanos = nowNanos;
-            return waitedNanos >= (judgement.isLost() ? losingSideTimeoutNanos : maxTimeoutNanos);
+            waitedNanos += isWaitingForStore ? 0 : stepNanos;
+            unleasedActorRunNanos += hasUnleasedActors ? stepNanos : 0;
+            return waitedNanos >= (judgement.isLost() ? losingSideTimeoutNanos : maxTimeoutNanos)
+                    || unleasedActorRunNanos >= unleasedActorTimeoutNanos;
         }
     }
 
@@ -424,6 +460,10 @@ final class LeaseHolder {
         boolean isQuorum(SortedSet<NodeId> side) {
             return isCurrentQuorum(side)
                     && pastMemberships.stream().allMatch(membership -> isPastQuorum(membership, side));
+        }
+
+        boolean isWholeCluster(SortedSet<NodeId> side) {
+            return census.isWhole(side);
         }
 
         private boolean isCurrentQuorum(SortedSet<NodeId> side) {

@@ -15,6 +15,9 @@ public sealed interface LeaseMessage {
     /** The record revision of a sender whose release does not support the cluster record. */
     long RECORD_UNSUPPORTED = -1;
 
+    /** The confirmation time in the vote of a release that does not answer a {@link RecordChallenge}. */
+    long CHALLENGES_UNSUPPORTED = -1;
+
     /**
      * Returns the number of the renewal that this message makes or answers, or the revision of the record that it
      * carries.
@@ -52,10 +55,27 @@ public sealed interface LeaseMessage {
      *     record is at least as new
      * @param outlived the members that the voter has proven dead while it held a lease. Empty unless the renewal has
      *     claims and the lease is granted, and always empty from a release in which a minority cannot continue
+     * @param confirmedNanos the time left of the voter's own {@link RecordConfirmation}, or
+     *     {@link #CHALLENGES_UNSUPPORTED}
      */
     record Vote(
-            long number, Grant grant, List<RemainingLease> remainingLeases, long recordRevision, List<NodeId> outlived)
+            long number,
+            Grant grant,
+            List<RemainingLease> remainingLeases,
+            long recordRevision,
+            List<NodeId> outlived,
+            long confirmedNanos)
             implements LeaseMessage {
+        /** Creates a vote from a node that does not answer challenges. */
+        Vote(
+                long number,
+                Grant grant,
+                List<RemainingLease> remainingLeases,
+                long recordRevision,
+                List<NodeId> outlived) {
+            this(number, grant, remainingLeases, recordRevision, outlived, CHALLENGES_UNSUPPORTED);
+        }
+
         /** Creates a vote from a node that has outlived no member. */
         public Vote(long number, Grant grant, List<RemainingLease> remainingLeases, long recordRevision) {
             this(number, grant, remainingLeases, recordRevision, List.of());
@@ -119,8 +139,8 @@ public sealed interface LeaseMessage {
             /** The member is unreachable, and the claimant is on the surviving side. */
             UNREACHABLE,
             /**
-             * The member's port refuses connections, or a restarted node has its address. A voter accepts this claim
-             * only after confirming the death itself.
+             * The claimant presumes that the member is dead. A voter accepts this claim only if it has proof of the
+             * death, or misses the member's renewals too. Without proof, it still waits for its grant to expire.
              */
             DEAD,
             /**

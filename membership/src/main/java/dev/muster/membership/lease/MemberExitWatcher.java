@@ -24,21 +24,22 @@ final class MemberExitWatcher {
     private final ActorContext<Command> context;
     private final Executor blockingExecutor;
     private final Map<NodeId, ActorRef> livenessConnections = new HashMap<>();
-    private final NodeFileLocks fileLocks = new NodeFileLocks();
+    private final NodeFileLocks fileLocks;
     private final Set<NodeId> knownMembers = new HashSet<>();
 
-    MemberExitWatcher(ActorContext<Command> context, Executor blockingExecutor) {
+    MemberExitWatcher(ActorContext<Command> context, NodeFileLocks fileLocks, Executor blockingExecutor) {
+        this.fileLocks = fileLocks;
         this.context = context;
         this.blockingExecutor = blockingExecutor;
     }
 
     /** Checks whether each new member holds a file lock on this machine, and forgets removed members. */
     void onMembersChanged(Set<NodeId> members) {
+        knownMembers.stream().filter(node -> !members.contains(node)).forEach(fileLocks::forget);
         knownMembers.retainAll(members);
-        fileLocks.retainMembers(members);
         for (NodeId node : members) {
             if (knownMembers.add(node)) {
-                blockingExecutor.execute(() -> fileLocks.noteIfRunningLocally(node));
+                blockingExecutor.execute(() -> fileLocks.check(node));
             }
         }
     }
@@ -64,8 +65,8 @@ final class MemberExitWatcher {
     }
 
     /**
-     * Checks asynchronously whether {@code node} has exited. A refused connection is reported as inconclusive unless
-     * {@code isDirect}, because it could come from a proxy.
+     * Checks asynchronously whether {@code node} has exited. A refused connection counts as proof only if
+     * {@code isDirect}, and never while the node holds its file lock.
      */
     void startProbe(NodeId node, boolean isDirect) {
         context.pipeToSelf(
@@ -75,11 +76,12 @@ final class MemberExitWatcher {
 
     /** Blocks, so it must not run on the actor's thread. */
     private Command checkLockThenPort(NodeId node, boolean isDirect) {
-        if (fileLocks.hasExited(node)) {
+        NodeFileLocks.ProcessState state = fileLocks.check(node);
+        if (state == NodeFileLocks.ProcessState.EXITED) {
             return new ProcessExited(node);
         }
         PortStatus portStatus = PortProber.probe(node, PortProber.TIMEOUT_MILLIS);
-        return new PortProbed(
-                node, portStatus == PortStatus.REFUSED && !isDirect ? PortStatus.INCONCLUSIVE : portStatus);
+        boolean isProof = portStatus == PortStatus.REFUSED && isDirect && state != NodeFileLocks.ProcessState.RUNNING;
+        return new PortProbed(node, isProof ? PortStatus.REFUSED_DIRECTLY : portStatus);
     }
 }

@@ -90,7 +90,8 @@ public class MusterDowning extends DowningProvider {
     public FiniteDuration downRemovalMargin() {
         return dryRunResolver
                 .map(DowningProvider::downRemovalMargin)
-                .orElseGet(() -> FiniteDuration.create(config.removalMargin().toNanos(), TimeUnit.NANOSECONDS));
+                .orElseGet(() ->
+                        FiniteDuration.create(RemovalMargin.read(system, config).toNanos(), TimeUnit.NANOSECONDS));
     }
 
     @Override
@@ -113,16 +114,14 @@ public class MusterDowning extends DowningProvider {
                     .map(provider -> provider.downingActorProps().get())
                     .ifPresent(resolverProps -> Adapter.actorOf(context, resolverProps, "pekko"));
             NodeId self = MembershipView.toNodeId(cluster.selfUniqueAddress());
-            NodeFileLocks.acquire(self);
-            system.registerOnTermination(() -> NodeFileLocks.release(self));
+            extension.fileLocks().acquire(self);
+            system.registerOnTermination(() -> extension.fileLocks().release(self));
             boolean isDirect = DirectConnections.areDirect(system.settings().config());
-            LOG.info(
-                    isDirect
-                            ? "Connections between members are direct, so a refused connection counts "
-                                    + "as proof that a member's process has exited"
-                            : "Connections between members may pass through a proxy "
-                                    + "(muster.downing.direct-connections), so a refused connection does not "
-                                    + "count as proof that a member's process has exited");
+            if (isDirect) {
+                LOG.info(
+                        "A refused connection counts as proof that a member's process has exited, because {} is on",
+                        DirectConnections.SETTING);
+            }
             DowningActor.Setup setup = new DowningActor.Setup(
                     self,
                     config.settings(),

@@ -1,15 +1,16 @@
 package dev.muster.membership.lease;
 
+import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -18,49 +19,65 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Detects the exit of nodes on the same machine through file locks, which works even when a proxy hides their ports.
- * Each node locks one byte, chosen by its uid, in a shared file in the temporary directory. The operating system
- * releases the lock when the process exits.
+ * Proves the exit of nodes on the same machine through file locks. Each node locks one byte, chosen by its uid, in a
+ * shared file. The operating system releases the lock when the process exits.
  *
- * <p>A free lock proves an exit only if this node has seen it held before. Otherwise, the other node may be on another
- * machine, in another container, or of a release that takes no lock. Thread safe.
+ * <p>A free lock proves an exit only if it was held before: this node has seen that, or the {@link LockRegister} shows
+ * it. Otherwise, the other node may be on another machine, in another container, or of a release that takes no lock.
+ * Thread safe; the methods may block on the file system.
  */
-final class NodeFileLocks {
+public final class NodeFileLocks {
     private static final Logger LOG = OneLineLogger.of(NodeFileLocks.class);
+    private static final String DIRECTORY_KEY = DowningConfig.ROOT + ".lock-directory";
 
-    private static final Path LOCK_FILE =
-            Path.of(System.getProperty("java.io.tmpdir"), "muster-" + System.getProperty("user.name") + ".lock");
     /**
      * Shared by the whole process and never closed, because closing any channel to a file releases all of the process's
-     * locks on that file.
+     * locks on that file. Also the monitor for all use of the channels.
      */
-    private static @Nullable FileChannel channel;
-    /** The locks of the nodes that run in this process. */
-    private static final Map<NodeId, FileLock> OWN_LOCKS = new HashMap<>();
+    private static final Map<Path, LockFile> OPEN_FILES = new HashMap<>();
 
+    private final Path directory;
+    private final boolean isConfigured;
     private final Set<NodeId> seenLocked = ConcurrentHashMap.newKeySet();
 
-    private enum LockState {
-        HELD,
-        FREE,
+    private record LockFile(FileChannel channel, LockRegister register, Map<NodeId, FileLock> ownLocks) {}
+
+    /** What the lock shows about a node's process. */
+    public enum ProcessState {
+        RUNNING,
+        EXITED,
         UNKNOWN
     }
 
-    /**
-     * Takes the lock for a node that runs in this process. A failure is not fatal, since the node's exit is also
-     * detected in other ways.
-     */
-    static synchronized void acquire(NodeId node) {
-        try {
-            FileLock lock = tryLock(node, false);
-            if (lock != null) {
-                OWN_LOCKS.put(node, lock);
+    /** Uses {@code directory}, or the temporary directory if it is empty. */
+    NodeFileLocks(String directory) {
+        this.isConfigured = !directory.isBlank();
+        this.directory = Path.of(isConfigured ? directory : System.getProperty("java.io.tmpdir"));
+    }
+
+    static NodeFileLocks of(Config config) {
+        return new NodeFileLocks(config.getString(DIRECTORY_KEY));
+    }
+
+    /** Takes the lock for a node that runs in this process. A failure only makes the node's replacement slower. */
+    void acquire(NodeId node) {
+        synchronized (OPEN_FILES) {
+            try {
+                LockFile file = open();
+                FileLock lock = tryLock(file, node, false);
+                if (lock != null) {
+                    file.ownLocks().put(node, lock);
+                    file.register().add(node);
+                }
+            } catch (IOException failure) {
+                String message = "Failed to take a file lock in [{}], so this node's exit cannot be proved and its "
+                        + "replacement will take longer. Set {} to a writable directory. Cause: {}";
+                if (isConfigured) {
+                    LOG.warn(message, directory, DIRECTORY_KEY, failure.toString());
+                } else {
+                    LOG.debug(message, directory, DIRECTORY_KEY, failure.toString());
+                }
             }
-        } catch (IOException failure) {
-            LOG.debug(
-                    "Failed to lock [{}]; other nodes on this machine cannot use it to detect this node's exit",
-                    LOCK_FILE,
-                    failure);
         }
     }
 
@@ -68,59 +85,73 @@ final class NodeFileLocks {
      * Releases the lock of a node in this process. Call this only after the node has stopped completely, because other
      * nodes treat it as proof of exit.
      */
-    static synchronized void release(NodeId node) {
-        FileLock lock = OWN_LOCKS.remove(node);
-        if (lock != null) {
+    void release(NodeId node) {
+        synchronized (OPEN_FILES) {
             try {
-                lock.release();
+                FileLock lock = open().ownLocks().remove(node);
+                if (lock != null) {
+                    lock.release();
+                }
             } catch (IOException failure) {
-                LOG.debug("Failed to release the lock on [{}]", LOCK_FILE, failure);
+                LOG.debug("Failed to release the file lock in [{}]", directory, failure);
             }
         }
     }
 
-    /** Remembers {@code node} as running on this machine if its lock is currently held. */
-    void noteIfRunningLocally(NodeId node) {
-        if (readLockState(node) == LockState.HELD) {
-            seenLocked.add(node);
+    /** Checks the lock of {@code node}, and remembers if it is held. */
+    public ProcessState check(NodeId node) {
+        synchronized (OPEN_FILES) {
+            try {
+                LockFile file = open();
+                // In this order, because the node locks first and registers afterward.
+                boolean wasHeld = seenLocked.contains(node) || file.register().contains(node);
+                if (isHeld(file, node)) {
+                    seenLocked.add(node);
+                    return ProcessState.RUNNING;
+                }
+                return wasHeld ? ProcessState.EXITED : ProcessState.UNKNOWN;
+            } catch (IOException | OverlappingFileLockException failure) {
+                return ProcessState.UNKNOWN;
+            }
         }
     }
 
-    /** Returns whether {@code node} was seen running on this machine and has since released its lock. */
-    boolean hasExited(NodeId node) {
-        return seenLocked.contains(node) && readLockState(node) == LockState.FREE;
+    /** Drops what this node remembers about a removed member. */
+    void forget(NodeId node) {
+        seenLocked.remove(node);
     }
 
-    void retainMembers(Collection<NodeId> members) {
-        seenLocked.retainAll(members);
-    }
-
-    private static synchronized LockState readLockState(NodeId node) {
-        if (OWN_LOCKS.containsKey(node)) {
-            return LockState.HELD;
+    /** Uses a shared lock, so that checks do not conflict with each other. */
+    private static boolean isHeld(LockFile file, NodeId node) throws IOException {
+        if (file.ownLocks().containsKey(node)) {
+            return true;
         }
-        try (FileLock lock = tryLock(node, true)) {
-            return lock == null ? LockState.HELD : LockState.FREE;
-        } catch (IOException | OverlappingFileLockException failure) {
-            return LockState.UNKNOWN;
+        try (FileLock lock = tryLock(file, node, true)) {
+            return lock == null;
         }
     }
 
-    /**
-     * Returns null if another process holds a conflicting lock. Checks use a shared lock so that they do not conflict
-     * with each other.
-     */
-    private static @Nullable FileLock tryLock(NodeId node, boolean isShared) throws IOException {
-        FileChannel openChannel = channel;
-        if (openChannel == null) {
-            openChannel = FileChannel.open(
-                    LOCK_FILE,
+    /** Returns null if another process holds a conflicting lock. */
+    private static @Nullable FileLock tryLock(LockFile file, NodeId node, boolean isShared) throws IOException {
+        return file.channel().tryLock(node.uid() >>> 2, 1, isShared);
+    }
+
+    private LockFile open() throws IOException {
+        LockFile file = OPEN_FILES.get(directory);
+        if (file == null) {
+            if (!Files.isDirectory(directory)) {
+                Files.createDirectories(directory);
+            }
+            Path path = directory.resolve("muster-" + System.getProperty("user.name") + ".lock");
+            FileChannel channel = FileChannel.open(
+                    path,
                     StandardOpenOption.CREATE,
                     StandardOpenOption.READ,
                     StandardOpenOption.WRITE,
                     LinkOption.NOFOLLOW_LINKS);
-            channel = openChannel;
+            file = new LockFile(channel, new LockRegister(path), new HashMap<>());
+            OPEN_FILES.put(directory, file);
         }
-        return openChannel.tryLock(node.uid() >>> 2, 1, isShared);
+        return file;
     }
 }

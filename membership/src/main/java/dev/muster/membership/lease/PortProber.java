@@ -20,7 +20,7 @@ final class PortProber {
      * Connects to the address of {@code node} and closes the connection immediately. Blocks for up to
      * {@code timeoutMillis}.
      *
-     * <p>A refusal counts as proof that the process has exited, so every other failure is reported as inconclusive.
+     * <p>Every failure other than a refusal is reported as inconclusive.
      */
     static PortStatus probe(NodeId node, int timeoutMillis) {
         try (Socket socket = new Socket(Proxy.NO_PROXY)) { // Like Artery, ignore the socksProxyHost property.

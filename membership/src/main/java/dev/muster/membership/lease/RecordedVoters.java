@@ -38,6 +38,7 @@ final class RecordedVoters {
     /** The record's list of former members as a set, because the list can be long and is consulted for every vote. */
     private Set<NodeId> formerMembers = Set.of();
 
+    private boolean isAnswering;
     private @Nullable ClusterRecord pendingWrite;
 
     RecordedVoters(NodeId self, Set<DowningRule> disabledRules) {
@@ -55,6 +56,25 @@ final class RecordedVoters {
         return record.revision() > 0;
     }
 
+    /** Returns whether the record states that all of its voters answer challenges. */
+    boolean isAnswering() {
+        return isAnswering;
+    }
+
+    /**
+     * Returns whether a member may hold a lease of which no quorum of {@code next} is aware. That is impossible if only
+     * the record's flags change, or if this node remains of two voters, since every lease then needed its grant.
+     */
+    boolean mayHideGrants(ClusterRecord next) {
+        SortedSet<NodeId> dropped = new TreeSet<>(RecordMarks.formerMembers(next));
+        dropped.removeAll(formerMembers);
+        boolean remainsOfTwo = record.voters().size() == 2
+                && record.voters().contains(self)
+                && next.voters().equals(Set.of(self));
+        return !record.voters().containsAll(dropped)
+                || !(remainsOfTwo || record.voters().equals(next.voters()));
+    }
+
     /**
      * Adopts a record of this cluster if its revision is higher than the current one, and returns whether it was
      * adopted.
@@ -64,7 +84,8 @@ final class RecordedVoters {
             return false;
         }
         record = next;
-        formerMembers = new HashSet<>(next.out());
+        isAnswering = RecordMarks.isAnswering(next);
+        formerMembers = new HashSet<>(RecordMarks.formerMembers(next));
         potentialVoters.removeAll(formerMembers);
         if (pendingWrite != null && pendingWrite.revision() <= next.revision()) {
             pendingWrite = null;

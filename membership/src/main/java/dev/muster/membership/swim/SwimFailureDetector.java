@@ -160,8 +160,7 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
     }
 
     /**
-     * Only the monitored member answers Pekko's heartbeats, so a different uid at its address proves that it has
-     * terminated.
+     * Only the monitored member answers Pekko's heartbeats, so a different uid at its address makes it unreachable.
      */
     private boolean isReachable(SwimView.PeerState peerState) {
         boolean isReplaced =

@@ -115,6 +115,11 @@ class FormationCodecTest {
         messages.add(new FormationMessage.Release(1));
         messages.add(new FormationMessage.Invite(2));
         messages.add(new FormationMessage.Confirm(3));
+        NodeId other = new NodeId("other", 1, 2);
+        messages.addAll(List.of(
+                new FormationMessage.AddressQuery(3),
+                new FormationMessage.AddressReply(3, other),
+                new FormationMessage.ExitProof(3, other)));
         return messages;
     }
 }

@@ -4,13 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.lease.RecordMarks;
+import dev.muster.membership.lease.VoterEvidence;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class RecordedClusterTrackerTest {
@@ -18,6 +19,14 @@ class RecordedClusterTrackerTest {
     private static final NodeId A = new NodeId("a", 1, 1);
     private static final NodeId B = new NodeId("b", 1, 1);
     private static final NodeId C = new NodeId("c", 1, 1);
+    private static final NodeId EARLIER_A = new NodeId("a", 1, 9);
+    private static final VoterEvidence NO_EVIDENCE = VoterEvidence.ofExited(new TreeSet<>());
+
+    private final RecordedClusterTracker tracker = new RecordedClusterTracker(A, LEASE, Set.of(), 0);
+    private ClusterRecord stored = ClusterRecord.NONE;
+    private VoterEvidence evidence = NO_EVIDENCE;
+    private boolean isClusterAlive;
+    private long nowNanos;
 
     @Test
     void half_of_the_voters_are_enough_to_form_the_next_cluster() {
@@ -35,33 +44,115 @@ class RecordedClusterTrackerTest {
         assertThat(knowing(another).quorumSize(3)).isEqualTo(3);
     }
 
-    /**
-     * An earlier node may still be visible at the address of a newly recorded voter. That does not prove that the new
-     * voter has stopped.
-     */
+    @Test
+    void a_living_cluster_at_the_same_address_is_never_replaced() {
+        store(true, EARLIER_A);
+        isClusterAlive = true;
+
+        assertThat(becomesReplaceableWithin(120)).isFalse();
+        assertThat(tracker.findBlockingReason(nowNanos)).contains("it is running at [a:1]", "muster.seeds");
+    }
+
+    @Test
+    void a_dead_cluster_at_other_addresses_is_replaced_after_a_challenge() {
+        store(true, B, C);
+
+        assertThat(becomesReplaceableWithin(12)).isFalse();
+        assertThat(becomesReplaceableWithin(1)).isTrue();
+    }
+
+    @Test
+    void a_cluster_that_dies_after_it_has_answered_is_replaced() {
+        store(true, B);
+        isClusterAlive = true;
+        assertThat(becomesReplaceableWithin(30)).isFalse();
+
+        isClusterAlive = false;
+
+        assertThat(becomesReplaceableWithin(16)).isTrue();
+    }
+
+    @Test
+    void a_store_outage_restarts_the_challenge() {
+        store(true, B);
+        assertThat(becomesReplaceableWithin(10)).isFalse();
+
+        tracker.onRequestFailed("timeout");
+
+        assertThat(becomesReplaceableWithin(11)).isFalse();
+        assertThat(becomesReplaceableWithin(1)).isTrue();
+    }
+
+    @Test
+    void proof_of_every_exit_shortens_the_wait_to_one_lease() {
+        store(true, EARLIER_A, B);
+        evidence = VoterEvidence.ofExited(new TreeSet<>(List.of(EARLIER_A)));
+        assertThat(becomesReplaceableWithin(5)).isFalse();
+
+        tracker.onExitProved(B);
+
+        assertThat(becomesReplaceableWithin(3)).isFalse();
+        assertThat(becomesReplaceableWithin(1)).isTrue();
+    }
+
     @Test
     void the_wait_for_lease_expiry_restarts_with_each_record_revision() {
-        NodeId earlier = new NodeId("b", 1, 9);
-        FormationView view = new FormationView(A, 0);
-        view.updatePeers(
-                0, new TreeMap<>(Map.of(earlier, AdvertisedState.withoutCluster(AdvertisedState.Kind.UNFORMED))));
-        ContactSource source = new ContactSource.Listed(new TreeSet<>(List.of(A.contactPoint(), B.contactPoint())));
-        ClusterRecord first = ClusterRecord.NONE.next(7, new TreeSet<>(List.of(B)), List.of());
-        RecordedClusterTracker recordedCluster = knowing(first);
-        recordedCluster.updateGoneVoters(0, view, source);
-        assertThat(recordedCluster.isReplaceable(LEASE.toNanos() - 1)).isFalse();
-        assertThat(recordedCluster.isReplaceable(LEASE.toNanos())).isTrue();
+        store(true, B);
+        evidence = VoterEvidence.ofExited(stored.voters());
+        assertThat(becomesReplaceableWithin(4)).isTrue();
 
-        recordedCluster.onRecordReceived(first.next(8, first.voters(), List.of()), Collections.emptySortedSet());
-        recordedCluster.updateGoneVoters(LEASE.toNanos(), view, source);
+        store(true, B);
 
-        assertThat(recordedCluster.isReplaceable(2 * LEASE.toNanos() - 1)).isFalse();
-        assertThat(recordedCluster.isReplaceable(2 * LEASE.toNanos())).isTrue();
+        assertThat(becomesReplaceableWithin(3)).isFalse();
+        assertThat(becomesReplaceableWithin(1)).isTrue();
+    }
+
+    @Test
+    void the_silence_of_an_earlier_release_does_not_count_as_death() {
+        store(false, B, C);
+
+        assertThat(becomesReplaceableWithin(120)).isFalse();
+        assertThat(RecordMarks.isChallenged(stored)).isFalse();
+    }
+
+    @Test
+    void an_earlier_release_at_the_same_address_is_replaced_only_without_signs_of_life() {
+        store(false, EARLIER_A);
+        evidence = new VoterEvidence(new TreeSet<>(), new TreeSet<>(), true);
+        assertThat(becomesReplaceableWithin(120)).isFalse();
+
+        evidence = NO_EVIDENCE;
+
+        assertThat(becomesReplaceableWithin(13)).isTrue();
+    }
+
+    private void store(boolean isAnswering, NodeId... voters) {
+        stored = RecordMarks.reset(stored.next(7, new TreeSet<>(List.of(voters)), List.of()), isAnswering);
+    }
+
+    /** Reads the record once per second, and performs the challenges and the answers. */
+    private boolean becomesReplaceableWithin(int seconds) {
+        ContactSource source = new ContactSource.Listed(new TreeSet<>(List.of(A.contactPoint())));
+        for (int second = 0; second < seconds; second++) {
+            nowNanos += TimeUnit.SECONDS.toNanos(1);
+            tracker.onRecordReceived(nowNanos, stored, evidence);
+            tracker.updateGoneVoters(nowNanos, new FormationView(A, 0), source);
+            if (tracker.isReplaceable(nowNanos)) {
+                return true;
+            }
+            if (isClusterAlive && RecordMarks.isChallenged(stored)) {
+                store(true, stored.voters().toArray(NodeId[]::new));
+            }
+            List<FormationOutput> outputs = new ArrayList<>();
+            tracker.challengeIfDue(nowNanos, outputs);
+            outputs.forEach(write -> stored = ((FormationOutput.WriteRecord) write).next());
+        }
+        return false;
     }
 
     private static RecordedClusterTracker knowing(ClusterRecord present) {
-        RecordedClusterTracker recordedCluster = new RecordedClusterTracker(LEASE, 0);
-        recordedCluster.onRecordReceived(present, Collections.emptySortedSet());
+        RecordedClusterTracker recordedCluster = new RecordedClusterTracker(A, LEASE, Set.of(), 0);
+        recordedCluster.onRecordReceived(0, present, NO_EVIDENCE);
         return recordedCluster;
     }
 

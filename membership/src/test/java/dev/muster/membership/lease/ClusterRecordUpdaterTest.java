@@ -3,7 +3,6 @@ package dev.muster.membership.lease;
 import static dev.muster.membership.lease.DowningHarness.A;
 import static dev.muster.membership.lease.DowningHarness.B;
 import static dev.muster.membership.lease.DowningHarness.C;
-import static dev.muster.membership.lease.DowningHarness.at;
 import static dev.muster.membership.lease.DowningHarness.only;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,7 +27,7 @@ class ClusterRecordUpdaterTest {
         node.voting.addAll(List.of(B, C));
         node.look("{A+, B}");
         List<NodeId> voters = List.of(A, B, C);
-        node.downing.onStoreReply(at(0), new ClusterRecord(1, 7, new TreeSet<>(voters), List.of()));
+        node.attachStore(new ClusterRecord(1, 7, new TreeSet<>(voters), List.of()));
     }
 
     @Test

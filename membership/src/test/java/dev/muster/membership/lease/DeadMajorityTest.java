@@ -27,14 +27,14 @@ class DeadMajorityTest {
     void the_last_of_three_evicts_the_others() {
         start("{A, B, C}", A, B, C);
 
-        assertThat(writes(kill(B, C))).containsExactly(record(2, List.of(A), List.of(B, C)));
+        assertThat(writes(kill(B, C))).containsExactly(RecordMarks.reset(record(2, List.of(A), List.of(B, C)), true));
     }
 
     @Test
     void a_death_that_is_proven_after_the_lease_has_expired_allows_no_eviction() {
         start("{A, B, C}", A, B, C);
         node.voting.clear();
-        node.tried(B, PortStatus.REFUSED);
+        node.tried(B, PortStatus.REFUSED_DIRECTLY);
         run(3_000);
         storeReturns(record(1, List.of(A, B, C), List.of()));
 
@@ -77,8 +77,8 @@ class DeadMajorityTest {
     void a_suspension_invalidates_the_proof() {
         start("{A, B, C}", A, B, C);
         node.voting.clear();
-        node.tried(B, PortStatus.REFUSED);
-        node.tried(C, PortStatus.REFUSED);
+        node.tried(B, PortStatus.REFUSED_DIRECTLY);
+        node.tried(C, PortStatus.REFUSED_DIRECTLY);
         node.suspended();
 
         List<DowningOutput> outputs = storeReturns(record(2, List.of(A, B, C), List.of()));
@@ -108,7 +108,7 @@ class DeadMajorityTest {
         node.voting.clear();
         assertThat(lastClaims(run(1_000))).containsExactly(new Claim(C, Claim.Kind.FENCED));
 
-        List<DowningOutput> outputs = storeReturns(record(2, List.of(A, B, C), List.of()));
+        List<DowningOutput> outputs = storeReturns(record(2, List.of(A, B, C), List.of(D)));
 
         assertThat(lastClaims(outputs)).containsExactly(new Claim(C, Claim.Kind.UNREACHABLE));
     }
@@ -116,7 +116,7 @@ class DeadMajorityTest {
     private void start(String sketch, NodeId... members) {
         node.voting.addAll(List.of(members));
         node.look(sketch);
-        storeReturns(record(1, List.of(members), List.of()));
+        node.attachStore(record(1, List.of(members), List.of()));
         run(500);
         assertThat(node.isEntitled()).isTrue();
     }
@@ -125,7 +125,7 @@ class DeadMajorityTest {
         List<DowningOutput> outputs = new ArrayList<>();
         node.voting.removeAll(List.of(members));
         for (NodeId member : members) {
-            outputs.addAll(node.tried(member, PortStatus.REFUSED));
+            outputs.addAll(node.tried(member, PortStatus.REFUSED_DIRECTLY));
         }
         outputs.addAll(run(1_000));
         return outputs;

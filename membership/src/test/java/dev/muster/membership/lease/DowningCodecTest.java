@@ -42,7 +42,16 @@ class DowningCodecTest {
 
     @Test
     void fields_of_a_later_version_are_skipped() {
-        for (LeaseMessage message : messages()) {
+        for (LeaseMessage sample : messages()) {
+            LeaseMessage message = sample instanceof LeaseMessage.Vote vote
+                    ? new LeaseMessage.Vote(
+                            vote.number(),
+                            vote.grant(),
+                            vote.remainingLeases(),
+                            vote.recordRevision(),
+                            vote.outlived(),
+                            RecordConfirmation.VALIDITY_NANOS)
+                    : sample;
             byte[] frame = CODEC.encode(new Packet(FROM, message));
             byte[] later = Arrays.copyOf(frame, frame.length + 5);
             later[0] = 2;

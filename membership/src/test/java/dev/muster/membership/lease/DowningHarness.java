@@ -46,6 +46,13 @@ public final class DowningHarness {
     /** The peers whose port every probe finds open. */
     final SortedSet<NodeId> listening = new TreeSet<>();
 
+    /** The record with which the store answers at once, or null if the test delivers the replies. */
+    ClusterRecord stored;
+
+    boolean isStoreDown;
+    /** The confirmation that the votes of peers carry. */
+    long peerConfirmedNanos = LeaseMessage.CHALLENGES_UNSUPPORTED;
+
     DowningStateMachine downing;
 
     private final NodeId self;
@@ -74,7 +81,7 @@ public final class DowningHarness {
         return START + millis * MILLIS;
     }
 
-    private long now() {
+    long now() {
         return at(millis);
     }
 
@@ -103,7 +110,10 @@ public final class DowningHarness {
     }
 
     List<DowningOutput> votes(NodeId from, long number, LeaseMessage.Grant grant, RemainingLease... remainingLeases) {
-        return answered(downing.receive(now(), from, new LeaseMessage.Vote(number, grant, List.of(remainingLeases))));
+        return answered(downing.receive(
+                now(),
+                from,
+                new LeaseMessage.Vote(number, grant, List.of(remainingLeases), 0, List.of(), peerConfirmedNanos)));
     }
 
     /** Delivers a cluster record update from {@code from}. */
@@ -166,7 +176,43 @@ public final class DowningHarness {
                 all.addAll(tried(attempt.node(), PortStatus.OPEN));
             }
         }
+        for (DowningOutput output : outputs) {
+            if (stored != null
+                    && (output instanceof DowningOutput.ReadRecord || output instanceof DowningOutput.WriteRecord)) {
+                all.addAll(answered(callStore(output)));
+            }
+        }
         return all;
+    }
+
+    private List<DowningOutput> callStore(DowningOutput request) {
+        if (isStoreDown) {
+            return downing.onStoreFailure(now());
+        }
+        if (request instanceof DowningOutput.WriteRecord write && write.next().revision() == stored.revision() + 1) {
+            stored = write.next();
+        }
+        return downing.onStoreReply(now(), stored);
+    }
+
+    /** Gives the node a store that contains {@code record}. */
+    void attachStore(ClusterRecord record) {
+        stored = record;
+        answered(downing.onStoreReply(now(), record));
+    }
+
+    /** Starts a cluster that is recorded in a store, and whose members all vote and answer challenges. */
+    void startRecordedCluster(String sketch) {
+        SortedSet<NodeId> members = PartitionSketch.of(sketch).census().present();
+        peerConfirmedNanos = 0;
+        voting.addAll(members);
+        look(sketch);
+        attachStore(RecordMarks.reset(ClusterRecord.NONE.next(7, members, List.of()), true));
+        run(4_000);
+    }
+
+    boolean mayHoldLocks() {
+        return downing.mayHoldLocks(now());
     }
 
     boolean isEntitled() {
@@ -186,7 +232,8 @@ public final class DowningHarness {
     }
 
     static DowningOutput vote(NodeId to, long number, LeaseMessage.Grant grant, RemainingLease... remainingLeases) {
-        return new DowningOutput.Send(to, new LeaseMessage.Vote(number, grant, List.of(remainingLeases)));
+        return new DowningOutput.Send(
+                to, new LeaseMessage.Vote(number, grant, List.of(remainingLeases), 0, List.of(), 0));
     }
 
     static Claim claim(NodeId node, Claim.Kind kind) {

@@ -77,7 +77,7 @@ class DowningStateMachineTest {
         node.statuses.put(C, Status.SUSPECT);
 
         assertThat(node.look("{A, B, C}")).containsExactly(new DowningOutput.ProbePort(C));
-        assertThat(downs(node.tried(C, PortStatus.REFUSED))).containsExactly("CRASH C");
+        assertThat(downs(node.tried(C, PortStatus.REFUSED_DIRECTLY))).containsExactly("CRASH C");
     }
 
     @Test
@@ -87,7 +87,7 @@ class DowningStateMachineTest {
         assertThat(node.parted(C)).containsExactly(new DowningOutput.ProbePort(C));
         assertThat(node.tried(C, PortStatus.OPEN)).isEmpty();
         assertThat(node.run(100)).containsExactly(new DowningOutput.ProbePort(C));
-        assertThat(downs(node.tried(C, PortStatus.REFUSED))).containsExactly("CRASH C");
+        assertThat(downs(node.tried(C, PortStatus.REFUSED_DIRECTLY))).containsExactly("CRASH C");
     }
 
     @Test
@@ -96,7 +96,9 @@ class DowningStateMachineTest {
         node.listening.add(C);
         node.parted(C);
 
-        List<DowningOutput> outputs = node.run(3_000);
+        List<DowningOutput> outputs = node.run(1_000);
+        outputs.addAll(node.asks(C));
+        outputs.addAll(node.run(5_000));
 
         assertThat(only(DowningOutput.ProbePort.class, outputs)).hasSize(9);
         assertThat(downs(outputs)).isEmpty();
@@ -178,7 +180,7 @@ class DowningStateMachineTest {
         node.voting.clear();
         node.statuses.put(C, Status.SUSPECT);
         node.look("{A, B, C}");
-        List<DowningOutput> outputs = node.tried(C, PortStatus.REFUSED);
+        List<DowningOutput> outputs = node.tried(C, PortStatus.REFUSED_DIRECTLY);
         assertThat(outputs).containsExactly(renewal(B, 6, claim(C, Claim.Kind.DEAD)));
 
         assertThat(node.votes(B, 6, GRANTED)).isEmpty();
@@ -213,7 +215,7 @@ class DowningStateMachineTest {
         node.voting.clear();
         node.statuses.put(C, Status.SUSPECT);
         node.look("{A, B, C}");
-        node.tried(C, PortStatus.REFUSED);
+        node.tried(C, PortStatus.REFUSED_DIRECTLY);
 
         assertThat(node.asks(C)).contains(renewal(B, 7), renewal(C, 7));
     }
@@ -224,7 +226,7 @@ class DowningStateMachineTest {
         node.voting.clear();
         node.statuses.put(C, Status.SUSPECT);
         node.look("{A, B, C}");
-        node.tried(C, PortStatus.REFUSED);
+        node.tried(C, PortStatus.REFUSED_DIRECTLY);
         node.statuses.put(C, Status.ALIVE);
         node.look("{A, B, C}");
 
@@ -240,13 +242,16 @@ class DowningStateMachineTest {
     }
 
     @Test
-    void a_restarted_node_at_the_same_address_proves_death() {
+    void another_node_at_the_same_address_does_not_shorten_the_lease() {
         node.statuses.put(C, Status.ALIVE);
         among(node, "{A, B, C}", B);
         node.statuses.remove(C);
         node.statuses.put(new NodeId(C.host(), C.port(), 99), Status.ALIVE);
 
-        assertThat(downs(node.look("{A, B, C}"))).containsExactly("CRASH C");
+        node.asks(C);
+        assertThat(downs(node.look("{A, B, C}"))).isEmpty();
+        assertThat(downs(node.run(3_400))).isEmpty();
+        assertThat(downs(node.run(100))).containsExactly("CRASH C");
     }
 
     @Test
@@ -254,7 +259,7 @@ class DowningStateMachineTest {
         node.statuses.put(new NodeId(C.host(), C.port(), 99), Status.ALIVE);
         among(node, "{A, B, C}", B);
 
-        assertThat(downs(node.run(1_000))).isEmpty();
+        assertThat(downs(node.run(5_000))).isEmpty();
     }
 
     @Test
@@ -430,15 +435,15 @@ class DowningStateMachineTest {
         among(node, "{A, B, C}", B);
         node.look("{A, B} | {C}");
         assertThat(downs(node.run(4_000))).containsExactly("SPLIT C");
-        assertThat(node.downing.hasObsoleteDecision()).isFalse();
+        assertThat(node.downing.hasObsoleteDecision(node.now())).isFalse();
 
         node.look("{A, B, C}");
-        assertThat(node.downing.hasObsoleteDecision()).isTrue();
+        assertThat(node.downing.hasObsoleteDecision(node.now())).isTrue();
 
         long last = lastNumber(node.run(500));
         node.beginAnew();
         assertThat(node.look("{A, B, C}")).contains(renewal(C, last + 1));
-        assertThat(node.downing.hasObsoleteDecision()).isFalse();
+        assertThat(node.downing.hasObsoleteDecision(node.now())).isFalse();
     }
 
     private static long lastNumber(List<DowningOutput> outputs) {
@@ -454,10 +459,10 @@ class DowningStateMachineTest {
         node.voting.clear();
         node.look("{A} | {B, C}");
         assertThat(downs(node.run(8_000))).containsExactly("LOST A");
-        assertThat(node.downing.hasObsoleteDecision()).isFalse();
+        assertThat(node.downing.hasObsoleteDecision(node.now())).isFalse();
 
         node.look("{A, B, C}");
-        assertThat(node.downing.hasObsoleteDecision()).isTrue();
+        assertThat(node.downing.hasObsoleteDecision(node.now())).isTrue();
     }
 
     @Test
@@ -466,7 +471,7 @@ class DowningStateMachineTest {
 
         assertThat(downs(node.ended(C))).containsExactly("CRASH C");
 
-        assertThat(node.downing.hasObsoleteDecision()).isFalse();
+        assertThat(node.downing.hasObsoleteDecision(node.now())).isFalse();
     }
 
     @Test

@@ -33,7 +33,9 @@ import org.junit.jupiter.api.Test;
  */
 class LeaseGrantorTest {
     private final DeadMemberTracker deadMembers = new DeadMemberTracker(10);
-    private final LeaseGrantor grantor = new LeaseGrantor(A, deadMembers, new RecordedVoters(A, Set.of()), 100, 0);
+    private final ExitHints exitHints = new ExitHints(DowningSettings.lan());
+    private final LeaseGrantor grantor = new LeaseGrantor(
+            A, deadMembers, exitHints, new RecordedVoters(A, Set.of()), new RecordConfirmation(0), 100, 0);
     private final SortedMap<NodeId, Long> numbers = new TreeMap<>();
     private final SortedSet<NodeId> out = new TreeSet<>();
     private Picture picture = Picture.EMPTY;
@@ -121,9 +123,10 @@ class LeaseGrantorTest {
 
     @Test
     void a_voter_probes_the_port_itself_before_it_accepts_a_claim_of_death() {
+        asks(0, C);
         assertThat(asks(0, B, claim(C, Claim.Kind.DEAD)))
                 .containsExactly(new DowningOutput.ProbePort(C), vote(B, 1, GRANTED));
-        deadMembers.onProbeResult(0, C, PortStatus.REFUSED);
+        deadMembers.onProbeResult(0, C, PortStatus.REFUSED_DIRECTLY);
 
         List<DowningOutput> outputs = new ArrayList<>();
         grantor.onDeathConfirmed(0, C, out, outputs);

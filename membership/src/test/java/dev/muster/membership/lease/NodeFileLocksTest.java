@@ -3,21 +3,28 @@ package dev.muster.membership.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.lease.NodeFileLocks.ProcessState;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.ThreadLocalRandom;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 
 class NodeFileLocksTest {
-    private final NodeFileLocks locks = new NodeFileLocks();
+    @TempDir
+    Path directory;
+
     private final NodeId node =
             new NodeId("127.0.0.1", 1, ThreadLocalRandom.current().nextLong());
 
     /** A child process that holds a node's file lock until it is killed. */
     static final class Run {
         public static void main(String[] args) throws InterruptedException {
-            NodeFileLocks.acquire(new NodeId("127.0.0.1", 1, Long.parseLong(args[0])));
+            new NodeFileLocks(args[1]).acquire(new NodeId("127.0.0.1", 1, Long.parseLong(args[0])));
             System.out.println("holds");
             Thread.sleep(Long.MAX_VALUE);
         }
@@ -25,40 +32,75 @@ class NodeFileLocksTest {
 
     @Test
     void detects_that_a_killed_local_process_has_exited() throws IOException {
+        NodeFileLocks locks = locksIn(directory);
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
                         System.getProperty("java.class.path"),
                         Run.class.getName(),
-                        Long.toString(node.uid()))
+                        Long.toString(node.uid()),
+                        directory.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         try {
             assertThat(process.inputReader().readLine()).isEqualTo("holds");
-            locks.noteIfRunningLocally(node);
-            assertThat(locks.hasExited(node)).isFalse();
+            assertThat(locks.check(node)).isEqualTo(ProcessState.RUNNING);
         } finally {
             process.destroyForcibly();
         }
 
-        Awaitility.await("the end of " + process).until(() -> locks.hasExited(node));
+        Awaitility.await("the end of " + process).until(() -> locks.check(node) == ProcessState.EXITED);
     }
 
     @Test
-    void a_node_whose_lock_was_never_seen_held_does_not_count_as_exited() {
-        locks.noteIfRunningLocally(node);
-
-        assertThat(locks.hasExited(node)).isFalse();
+    void a_node_that_never_held_the_lock_does_not_count_as_exited() {
+        assertThat(locksIn(directory).check(node)).isEqualTo(ProcessState.UNKNOWN);
     }
 
     @Test
     void a_node_in_this_process_counts_as_exited_once_it_releases_its_lock() {
-        NodeFileLocks.acquire(node);
-        locks.noteIfRunningLocally(node);
-        boolean wasOver = locks.hasExited(node);
-        NodeFileLocks.release(node);
+        NodeFileLocks locks = locksIn(directory);
+        locks.acquire(node);
+        assertThat(locks.check(node)).isEqualTo(ProcessState.RUNNING);
 
-        assertThat(wasOver).isFalse();
-        assertThat(locks.hasExited(node)).isTrue();
+        locks.release(node);
+
+        assertThat(locks.check(node)).isEqualTo(ProcessState.EXITED);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void a_successor_proves_the_exit_without_having_seen_the_lock_held() {
+        locksIn(directory).acquire(node);
+        locksIn(directory).release(node);
+
+        assertThat(locksIn(directory).check(node)).isEqualTo(ProcessState.EXITED);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void a_copy_of_the_directory_proves_nothing(@TempDir Path copy) throws IOException {
+        locksIn(directory).acquire(node);
+
+        for (String name : directory.toFile().list()) {
+            Files.copy(directory.resolve(name), copy.resolve(name));
+        }
+
+        assertThat(copy.toFile().list()).hasSize(2);
+        assertThat(locksIn(copy).check(node)).isEqualTo(ProcessState.UNKNOWN);
+    }
+
+    @Test
+    void an_unusable_directory_proves_nothing() throws IOException {
+        NodeFileLocks locks = locksIn(Files.createFile(directory.resolve("file")));
+
+        locks.acquire(node);
+        locks.release(node);
+
+        assertThat(locks.check(node)).isEqualTo(ProcessState.UNKNOWN);
+    }
+
+    private static NodeFileLocks locksIn(Path directory) {
+        return new NodeFileLocks(directory.toString());
     }
 }

@@ -36,24 +36,9 @@ class PortProberTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "auto, 127.0.0.1, 7000, '', '', true",
-        "auto, 127.0.0.1, 7000, 0.0.0.0, 7000, true",
-        "auto, localhost, 7000, 127.0.0.1, 7000, true",
-        "auto, 127.0.0.1, 7000, 127.0.0.1, 7001, false",
-        "auto, 192.0.2.1, 7000, 0.0.0.0, 7000, false",
-        "auto, 127.0.0.2, 7000, 127.0.0.1, 7000, false",
-        "on, 192.0.2.1, 7000, 0.0.0.0, 7000, true",
-        "off, 127.0.0.1, 7000, '', '', false",
-    })
-    void a_refusal_is_proof_only_over_a_direct_connection(
-            String said, String host, String port, String boundHost, String boundPort, boolean isDirect) {
-        assertThat(DirectConnections.areDirect(ConfigFactory.parseMap(Map.of(
-                        "muster.downing.direct-connections", said,
-                        "pekko.remote.artery.canonical.hostname", host,
-                        "pekko.remote.artery.canonical.port", port,
-                        "pekko.remote.artery.bind.hostname", boundHost,
-                        "pekko.remote.artery.bind.port", boundPort))))
+    @CsvSource({"auto, false", "AUTO, false", "on, true", "off, false"})
+    void a_refusal_is_proof_only_if_the_operator_promises_direct_connections(String value, boolean isDirect) {
+        assertThat(DirectConnections.areDirect(ConfigFactory.parseMap(Map.of(DirectConnections.SETTING, value))))
                 .isEqualTo(isDirect);
     }
 }

@@ -3,6 +3,7 @@ package dev.muster.persistence.cluster;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Witness;
+import dev.muster.membership.lease.RecordMarks;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -62,7 +63,8 @@ final class LostMemberRemover {
         remaining.removeAll(lost);
         List<NodeId> removed = new ArrayList<>(before.out());
         removed.addAll(lost);
-        ClusterRecord next = before.next(before.clusterId(), remaining, removed);
+        ClusterRecord next =
+                RecordMarks.reset(before.next(before.clusterId(), remaining, removed), RecordMarks.isAnswering(before));
         ClusterRecord stored = awaitRecord(() -> witness.replace(next));
         if (!stored.equals(next)) {
             throw new IllegalStateException(

@@ -88,7 +88,8 @@ final class LogMaintainer {
         byte[][] types = entityTypes.stream().map(RowFormat::encodeId).toArray(byte[][]::new);
         return database.control()
                 .run(session -> session.list(
-                                "SELECT * FROM muster.advance_log(?, ?, ?)",
+                                // PostgresqlWitness recognizes earlier releases by their "SELECT *".
+                                "SELECT has_backlog, last_positions FROM muster.advance_log(?, ?, ?)",
                                 session.withAcknowledgedWrites((Object) types),
                                 row -> {
                                     Long[] positions = (Long[])

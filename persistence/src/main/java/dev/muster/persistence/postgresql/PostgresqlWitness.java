@@ -1,16 +1,25 @@
 package dev.muster.persistence.postgresql;
 
 import dev.muster.membership.ClusterRecord;
-import dev.muster.membership.Witness;
+import dev.muster.membership.lease.ActivityWitness;
 import dev.muster.persistence.plugin.NodeListFormat;
 import dev.muster.persistence.postgresql.connection.Database;
+import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 
 /** Stores a cluster's membership record in the {@code cluster_record} table. */
-public final class PostgresqlWitness implements Witness {
+public final class PostgresqlWitness implements ActivityWitness {
+    /**
+     * Releases that do not answer challenges poll the event log at least once a second, with a statement that later
+     * releases do not use.
+     */
+    private static final String FIND_EARLIER_RELEASE = """
+            SELECT pid FROM pg_stat_activity WHERE datname = current_database()
+            AND starts_with(query, ?) AND query_start > now() - interval '3 seconds'""";
+
     private final Database database;
     private final String clusterName;
 
@@ -44,5 +53,14 @@ public final class PostgresqlWitness implements Witness {
                             NodeListFormat.parse(row.getString("removed")))));
             return stored.isEmpty() ? ClusterRecord.NONE : stored.get(0);
         });
+    }
+
+    @Override
+    public CompletionStage<Boolean> isEarlierReleaseActive(ClusterRecord record) {
+        String poll = PostgresqlSchema.qualify(
+                "SELECT * FROM muster.advance_log(", database.settings().schema());
+        return database.control()
+                .run(session -> !session.list(FIND_EARLIER_RELEASE, List.of(poll), row -> row.getInt(1))
+                        .isEmpty());
     }
 }

@@ -1,7 +1,7 @@
 package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.ClusterRecord;
-import dev.muster.membership.Witness;
+import dev.muster.membership.lease.ActivityWitness;
 import dev.muster.persistence.plugin.NodeListFormat;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -9,6 +9,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.sqlite.SQLiteConfig;
 
@@ -16,7 +17,7 @@ import org.sqlite.SQLiteConfig;
  * Stores a cluster's membership record in the journal file, which only the nodes of one machine can share. The table is
  * created with the first record, and earlier releases ignore it.
  */
-public final class SqliteWitness implements Witness, AutoCloseable {
+public final class SqliteWitness implements ActivityWitness, AutoCloseable {
     private static final String CREATE_TABLE = """
             CREATE TABLE IF NOT EXISTS cluster_record (
                 name TEXT NOT NULL PRIMARY KEY,
@@ -88,6 +89,15 @@ public final class SqliteWitness implements Witness, AutoCloseable {
                     NodeListFormat.format(next.out()));
             return next;
         });
+    }
+
+    /**
+     * A record survives a node's start only if another process has the file open. If the cluster has one member, that
+     * process is taken to be the member. In a larger one, it may be a node that restarted at the same time.
+     */
+    @Override
+    public CompletionStage<Boolean> isEarlierReleaseActive(ClusterRecord record) {
+        return CompletableFuture.completedFuture(record.voters().size() == 1);
     }
 
     private ClusterRecord readRecord(JournalConnection db) throws SQLException {

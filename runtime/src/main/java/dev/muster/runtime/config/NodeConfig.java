@@ -175,6 +175,7 @@ public final class NodeConfig {
                     "dev.muster.membership.internal.SwimFailureDetector"),
             Map.entry("pekko.cluster.downing-provider-class", "dev.muster.membership.internal.MusterDowning"),
             Map.entry("muster.downing.hosts-ask-for-lease", "on"),
+            Map.entry("muster.downing.protect-pekko-actors", "on"),
             Map.entry("pekko.cluster.configuration-compatibility-check.enforce-on-join", "on"),
             Map.entry("pekko.cluster.configuration-compatibility-check.checkers.muster", JoinCheck.class.getName()),
             Map.entry(

@@ -28,8 +28,9 @@ public final class Lock implements AutoCloseable {
 
     /**
      * Returns whether this node definitely holds the lock right now. The result is false once the lock is closed or the
-     * node begins to stop, and while the node has no valid lease. If the lease is renewed, no other node has held the
-     * lock in the meantime, and the result is true again. This is a local check that makes no network call.
+     * node begins to stop, while the node has no valid lease, and once no member has reached the store for ten seconds.
+     * If it becomes true again, no other node has held the lock in the meantime. This is a local check that makes no
+     * network call.
      */
     public boolean isHeld() {
         return !isClosed && client.areGrantsValid();

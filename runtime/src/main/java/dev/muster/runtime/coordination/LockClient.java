@@ -1,6 +1,6 @@
 package dev.muster.runtime.coordination;
 
-import dev.muster.membership.NodeLease;
+import dev.muster.membership.lease.DowningExtension;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
@@ -35,7 +35,7 @@ final class LockClient {
     private final ActorSystem<?> system;
     private final Sharding sharding;
     private final LockMembership membership;
-    private final NodeLease lease;
+    private final DowningExtension downing;
     /**
      * Completes when this node is first granted its lease. No request is sent earlier, because a lock entity on a
      * member that has not yet seen this node join could mistake it for a terminated node.
@@ -83,14 +83,14 @@ final class LockClient {
         this.system = system;
         this.sharding = sharding;
         this.membership = membership;
-        this.lease = NodeLease.of(system);
-        this.whenAdmitted = lease.granted();
+        this.downing = DowningExtension.get(system.classicSystem());
+        this.whenAdmitted = downing.whenFirstLeaseGranted();
         this.selfUid = Cluster.get(system).selfUniqueAddress().longUid();
     }
 
     /** Returns whether this node definitely still holds the grants that it has not released. */
     boolean areGrantsValid() {
-        return !isStopping && lease.isValid();
+        return !isStopping && downing.mayHoldLocks();
     }
 
     void requireRunning() {
@@ -137,13 +137,13 @@ final class LockClient {
 
     /**
      * Releases a claim and blocks until that is stored. Stops waiting at the default timeout, on an interrupt, or when
-     * the node loses its lease.
+     * the node's locks lapse.
      */
     void releaseAndWait(ClaimTicket ticket) {
         CompletableFuture<Boolean> released = releaseAsync(ticket);
         long deadlineNanos = System.nanoTime() + Coordination.DEFAULT_TIMEOUT.toNanos();
         while (!BlockingWaits.awaitDone(released, BlockingWaits.LEASE_CHECK_INTERVAL)) {
-            if (!lease.isValid() || BlockingWaits.isInterrupted() || System.nanoTime() - deadlineNanos >= 0) {
+            if (!downing.mayHoldLocks() || BlockingWaits.isInterrupted() || System.nanoTime() - deadlineNanos >= 0) {
                 released.complete(false);
             }
         }

@@ -1,6 +1,7 @@
 package dev.muster.runtime.coordination;
 
 import dev.muster.membership.NodeLease;
+import dev.muster.membership.lease.RemovalMargin;
 import dev.muster.sharding.Sharding;
 import java.util.ArrayDeque;
 import java.util.HashSet;
@@ -84,7 +85,8 @@ final class LockMembershipActor extends AbstractActor {
             return;
         }
         ActorRef self = getSelf();
-        long marginNanos = cluster.downingProvider().downRemovalMargin().toNanos();
+        long marginNanos = RemovalMargin.withLeaseChecked(cluster.downingProvider()::downRemovalMargin)
+                .toNanos();
         CompletableFuture.delayedExecutor(
                         marginNanos, TimeUnit.NANOSECONDS, getContext().getDispatcher())
                 .execute(() ->

@@ -29,8 +29,8 @@ public final class Term {
 
     /**
      * Returns whether the leader must stop its work. A term ends when the node loses its lease or begins to stop, when
-     * {@link #fail} is called, or when the {@link Leadership} is closed. Once the result is true, it stays true. This
-     * is a local check that makes no network call.
+     * no member has reached the store for ten seconds, when {@link #fail} is called, or when the {@link Leadership} is
+     * closed. Once the result is true, it stays true. This is a local check that makes no network call.
      */
     public boolean isOver() {
         if (!lock.isHeld() || hasResigned.getAsBoolean()) {

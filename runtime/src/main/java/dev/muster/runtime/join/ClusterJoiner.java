@@ -6,7 +6,9 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.Witness;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.formation.ContactSource;
+import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.membership.formation.FormationSettings;
+import dev.muster.membership.formation.FormationStatus;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.store.NodeStore;
@@ -20,6 +22,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -68,7 +71,7 @@ public final class ClusterJoiner {
      */
     public void join(NodeId self, CompletionStage<?> up, JoinDeadline deadline) {
         deadline.startIfNotStarted();
-        ClusterFormation formation = startFormation(formationSettings(settings, self.contactPoint()));
+        FormationStatus formation = startFormation(formationSettings(settings, self.contactPoint()));
         CountDownLatch upAndConfirmed = new CountDownLatch(2);
         up.thenRun(upAndConfirmed::countDown);
         CompletableFuture<?> upOrAborted = up.toCompletableFuture();
@@ -91,6 +94,9 @@ public final class ClusterJoiner {
                             + " refused this node, because they differ in a setting that must be the same on "
                             + "all members; a member's log names it after \"Found incompatible settings\": "
                             + "most often muster.profile, or a key under muster.downing");
+                }
+                if (formation.isAwaitingFirstAnswer()) {
+                    deadline.allowForChallenge();
                 }
                 if (deadline.isExpired()) {
                     throw new StartFailure(describeTimeout(withoutSelf(formation.contacts(), self), formation));
@@ -119,16 +125,16 @@ public final class ClusterJoiner {
     }
 
     /** If the nodes share a store, it holds the cluster record and acts as the witness of formation. */
-    private ClusterFormation startFormation(FormationSettings formation) {
-        if (!hasJournal) {
-            return onlyCalls
-                    ? ClusterFormation.start(
-                            system, formation, this::awaitCompatibleMembers, new RelayedWitness(system.classicSystem()))
-                    : ClusterFormation.start(system, formation, this::awaitCompatibleMembers);
+    private FormationStatus startFormation(FormationSettings formation) {
+        Witness witness = null;
+        if (hasJournal) {
+            witness = NodeStore.open(system).witness(settings.clusterName());
+            RelayedWitness.serve(system.classicSystem(), witness);
+        } else if (onlyCalls) {
+            witness = new RelayedWitness(system.classicSystem());
         }
-        Witness witness = NodeStore.open(system).witness(settings.clusterName());
-        RelayedWitness.serve(system.classicSystem(), witness);
-        return ClusterFormation.start(system, formation, this::awaitCompatibleMembers, witness);
+        return FormationLauncher.start(
+                (ExtendedActorSystem) system.classicSystem(), formation, this::awaitCompatibleMembers, witness);
     }
 
     private CompletionStage<Void> sendHellos(Collection<ContactPoint> contacts) {
@@ -193,15 +199,15 @@ public final class ClusterJoiner {
         return others;
     }
 
-    private String describeTimeout(SortedSet<ContactPoint> others, ClusterFormation formation) {
+    private String describeTimeout(SortedSet<ContactPoint> others, FormationStatus formation) {
         String within = " within " + settings.network().joinTimeout().toSeconds() + " s";
-        String waiting = formation.waiting();
-        String discoveryProblem = formation.complaint();
+        String waiting = formation.statusText();
+        String discoveryProblem = formation.discoveryProblem();
         String state = (waiting.isEmpty() ? "" : "; this node " + waiting)
                 + (discoveryProblem.isEmpty() ? "" : "; " + discoveryProblem);
         if (others.isEmpty()) {
             return "this node could not form a cluster" + within + state
-                    + (discoveryProblem.isEmpty() ? "; the machine may be overloaded: raise muster.join-timeout" : "");
+                    + (state.isEmpty() ? "; the machine may be overloaded: raise muster.join-timeout" : "");
         }
         if (!handshake.hasAnyResponse()) {
             return "no seed of " + formatAddresses(others) + " answered" + within

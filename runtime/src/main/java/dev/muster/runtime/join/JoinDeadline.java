@@ -1,5 +1,6 @@
 package dev.muster.runtime.join;
 
+import dev.muster.membership.lease.RecordChallenge;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
@@ -15,6 +16,7 @@ public final class JoinDeadline {
 
     private final Duration timeout;
     private boolean isStarted;
+    private boolean isExtended;
     private long deadlineNanos;
 
     /**
@@ -55,6 +57,14 @@ public final class JoinDeadline {
         if (!isStarted) {
             isStarted = true;
             deadlineNanos = System.nanoTime() + timeout.toNanos();
+        }
+    }
+
+    /** Adds the time of one challenge, once. Otherwise, a node with a short timeout could never replace a dead cluster. */
+    void allowForChallenge() {
+        if (!isExtended) {
+            isExtended = true;
+            deadlineNanos += RecordChallenge.MIN_WAIT.toNanos();
         }
     }
 

@@ -3,6 +3,7 @@ package dev.muster.runtime.join;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Witness;
+import dev.muster.membership.lease.NoStoreAccessException;
 import dev.muster.membership.swim.MembershipView;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -95,7 +96,7 @@ public final class RelayedWitness implements Witness {
     private CompletionStage<ClusterRecord> askAnyRelay(byte[] request) {
         List<Member> relays = findRelays();
         if (relays.isEmpty()) {
-            return CompletableFuture.failedFuture(new IllegalStateException("no reachable member has a store"));
+            return CompletableFuture.failedFuture(new NoStoreAccessException());
         }
         Member relay = relays.get(ThreadLocalRandom.current().nextInt(relays.size()));
         return Patterns.ask(system.actorSelection(relay.address() + "/system/" + ACTOR_NAME), request, TIMEOUT)

@@ -1,6 +1,7 @@
 package dev.muster.sharding.placement;
 
 import com.typesafe.config.Config;
+import dev.muster.membership.lease.RemovalMargin;
 import java.lang.reflect.Method;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -66,13 +67,13 @@ public final class CoordinatorSingleton {
                 system.settings().config().getInt("pekko.cluster.sharding.distributed-data.majority-min-cap");
         Props coordinator = Props.create(
                 CoordinatorActor.class,
-                () -> new CoordinatorActor(
+                () -> RemovalMargin.withLeaseChecked(() -> new CoordinatorActor(
                         typeName,
                         settings,
                         allocation,
                         replicator.join(),
                         majorityMinCap,
-                        rememberedShards(system, typeName, settings, allocation)));
+                        rememberedShards(system, typeName, settings, allocation))));
         guardian.attachChild(
                 singletonProps(coordinator, settings)
                         .withDispatcher(guardian.props().dispatcher()),
@@ -114,10 +115,13 @@ public final class CoordinatorSingleton {
                 .withFinalStopMessage(terminate::equals));
         ClusterSingletonManagerSettings singleton =
                 settings.coordinatorSingletonSettings().withSingletonName("singleton");
-        return ClusterSingletonManager.props(
-                supervised.withDeploy(Deploy.local()),
-                terminate,
-                settings.coordinatorSingletonOverrideRole() ? singleton.withRole(settings.role()) : singleton);
+        ClusterSingletonManagerSettings managerSettings =
+                settings.coordinatorSingletonOverrideRole() ? singleton.withRole(settings.role()) : singleton;
+        return Props.create(
+                        ClusterSingletonManager.class,
+                        () -> RemovalMargin.withLeaseChecked(() -> new ClusterSingletonManager(
+                                supervised.withDeploy(Deploy.local()), terminate, managerSettings)))
+                .withDeploy(Deploy.local());
     }
 
     /**

@@ -6,7 +6,6 @@ import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
 import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.formation.FormationProtocol;
-import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.DowningRule;
 import dev.muster.membership.lease.DowningSettings;
 import dev.muster.simulation.formation.FormationSimulation;
@@ -85,7 +84,7 @@ public final class ClusterLifecycleRun {
                 random.nextLong(SECOND / 2, 6 * SECOND),
                 random.longs(random.nextInt(3), SECOND, CHAOS_NANOS).boxed().toList(),
                 random.nextInt(4) == 0,
-                PortStatus.INCONCLUSIVE,
+                AddressFaults.random(seed, nodes, hasStore),
                 randomFaultPlan(random, nodes),
                 CHAOS_NANOS);
         NodeTable nodeTable = new NodeTable(nodes, 1);
@@ -96,7 +95,15 @@ public final class ClusterLifecycleRun {
                 ? random.nextInt(1, initialNodes + 1)
                 : random.nextInt(2, initialNodes + 1);
         this.world = new DowningWorld(
-                seed, plan, disabledRules, FormationSetup.of(nodeTable, contactPointCount, protocolFactory, hasStore));
+                seed,
+                plan,
+                disabledRules,
+                FormationSetup.of(
+                        nodeTable,
+                        contactPointCount,
+                        protocolFactory,
+                        hasStore,
+                        plan.addressFaults().hasWrongDns()));
         for (int count = lateNodes == 0 ? 0 : random.nextInt(MAX_FAILED_JOINERS + 1); count > 0; count--) {
             int address = nodes - 1 - random.nextInt(lateNodes);
             long startNanos = random.nextLong(CHAOS_NANOS);

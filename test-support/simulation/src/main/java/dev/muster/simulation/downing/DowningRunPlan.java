@@ -6,7 +6,6 @@ import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.KeepOldest;
 import dev.muster.membership.downing.StaticQuorum;
 import dev.muster.membership.downing.Strategy;
-import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.DowningSettings;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -27,7 +26,7 @@ import java.util.stream.IntStream;
  * @param leaveTimesNanos the times at which a random node leaves gracefully
  * @param crashTakesHostDown whether a crash also takes the host down, so that connections time out instead of being
  *     closed or refused
- * @param portStatusAcrossCuts the result of probing a port across a cut link
+ * @param addressFaults the false evidence about addresses, and the available proof of an exit
  * @param faults the network and node faults
  * @param chaosNanos the time by which all faults have ended
  */
@@ -40,7 +39,7 @@ record DowningRunPlan(
         long maxExitNanos,
         List<Long> leaveTimesNanos,
         boolean crashTakesHostDown,
-        PortStatus portStatusAcrossCuts,
+        AddressFaults addressFaults,
         FaultPlan faults,
         long chaosNanos) {
     private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
@@ -67,7 +66,7 @@ record DowningRunPlan(
                 random.nextLong(SECOND / 2, 6 * SECOND),
                 random.longs(random.nextInt(4), SECOND, chaosNanos).boxed().toList(),
                 random.nextInt(4) == 0,
-                PortStatus.INCONCLUSIVE,
+                AddressFaults.random(seed, addressCount, false),
                 FaultPlan.random(random.nextLong(), names, chaosNanos, FAULT_KINDS),
                 chaosNanos);
     }
@@ -91,7 +90,7 @@ record DowningRunPlan(
                 maxExitNanos,
                 leaveTimesNanos,
                 crashTakesHostDown,
-                portStatusAcrossCuts,
+                addressFaults,
                 newFaults,
                 Math.max(chaosNanos, newFaults.endNanos()));
     }

@@ -9,6 +9,7 @@ import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.DowningRule;
+import dev.muster.membership.lease.RecordChallenge;
 import dev.muster.simulation.CoverageCounters;
 import dev.muster.simulation.FaultPlanExecutor;
 import dev.muster.simulation.VirtualNetwork;
@@ -42,12 +43,12 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     final VirtualNetwork<SimulatedFrame> network;
     final @Nullable FormationSetup formationSetup;
     final SimulatedRecordStore recordStore;
+    final OwnershipChecker checker = new OwnershipChecker(this);
     private final BiFunction<DowningWorld, SimulatedDowningNode, SimulatedFailureDetector> detectorFactory;
     private final SplittableRandom random;
     private final @Nullable SimulatedDowningNode[] nodes;
     private final int[] startCounts;
-    private long fencedNodes;
-    private boolean hasFencedNodeResumed;
+    private boolean areAddressFaultsActive;
 
     /** Creates a formed cluster that uses the cheap {@link TimeoutDetector} for failure detection. */
     DowningWorld(long seed, DowningRunPlan plan, Set<DowningRule> disabledRules) {
@@ -91,11 +92,13 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         this.plan = plan;
         this.detectorFactory = detectorFactory;
         this.disabledRules = disabledRules;
-        this.nodeTable = new NodeTable(plan.addressCount(), BitMasks.CAPACITY / plan.addressCount());
+        int clonedAddress = plan.addressFaults().clonedAddress();
+        int hostCount = plan.addressCount() + (clonedAddress == AddressFaults.NO_CLONE ? 0 : 1);
+        this.nodeTable = new NodeTable(hostCount, BitMasks.CAPACITY / hostCount, clonedAddress);
         this.network = new VirtualNetwork<>(seed);
         this.random = network.newRandomStream("world");
-        this.nodes = new @Nullable SimulatedDowningNode[plan.addressCount()];
-        this.startCounts = new int[plan.addressCount()];
+        this.nodes = new @Nullable SimulatedDowningNode[hostCount];
+        this.startCounts = new int[hostCount];
         this.recordStore = new SimulatedRecordStore(this);
         network.setFaults(LinkFaults.quiet().withDelay(Delay.between(200_000, 500_000)));
         initializeCluster();
@@ -144,7 +147,8 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     }
 
     void startNodeIfAddressFree(int address) {
-        if (nodes[address] == null && startCounts[address] * nodeTable.addressCount < nodeTable.nodeCount) {
+        boolean mayRun = address < plan.addressCount() || areAddressFaultsActive;
+        if (mayRun && nodes[address] == null && startCounts[address] * nodeTable.addressCount < nodeTable.nodeCount) {
             start(address);
         }
     }
@@ -210,6 +214,21 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         return running;
     }
 
+    Optional<SimulatedDowningNode> findRunningNode(int nodeIndex) {
+        return findNodeAt(nodeTable.addressOf(nodeIndex)).filter(node -> node.nodeIndex == nodeIndex);
+    }
+
+    /** Returns whether {@code observer} can prove through a file lock that the given node has exited. */
+    boolean isLockReleased(SimulatedDowningNode observer, int nodeIndex) {
+        boolean sharesLocks = switch (plan.addressFaults().exitProof()) {
+            case SHARED_LOCKS -> true;
+            case LOCKS_PER_HOST, DIRECT_CONNECTIONS ->
+                nodeTable.addressOf(observer.nodeIndex) == nodeTable.addressOf(nodeIndex);
+            case NONE -> false;
+        };
+        return sharesLocks && findRunningNode(nodeIndex).isEmpty();
+    }
+
     /** Returns the node that currently runs at the address, if any. */
     Optional<SimulatedDowningNode> findNodeAt(int address) {
         return Optional.ofNullable(nodes[address]);
@@ -270,9 +289,11 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         boolean isCut = network.isCut(from.name, hostName) || network.isCut(hostName, from.name);
         SimulatedDowningNode listener = nodes[address];
         if (isCut) {
-            return plan.portStatusAcrossCuts();
+            return plan.addressFaults().portStatusAcrossCuts();
         } else if (listener == null) {
-            return plan.crashTakesHostDown() ? PortStatus.INCONCLUSIVE : PortStatus.REFUSED;
+            boolean isDirect = plan.addressFaults().exitProof() == AddressFaults.ExitProof.DIRECT_CONNECTIONS;
+            PortStatus refusal = isDirect ? PortStatus.REFUSED_DIRECTLY : PortStatus.REFUSED;
+            return plan.crashTakesHostDown() ? PortStatus.INCONCLUSIVE : refusal;
         }
         return PortStatus.OPEN;
     }
@@ -282,7 +303,26 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     /** Schedules the fault plan and runs until all faults have ended. */
     void runFaultPeriod() {
         FaultPlanExecutor.schedulePlan(plan.faults(), network, this);
+        startAddressFaults(plan.chaosNanos());
         network.runUntil(plan.chaosNanos());
+    }
+
+    /** Lets DNS give wrong answers and a clone run until {@code endNanos}, as far as the plan includes them. */
+    void startAddressFaults(long endNanos) {
+        areAddressFaultsActive = true;
+        network.scheduleAt(endNanos - 1, () -> areAddressFaultsActive = false);
+        // Each failed request restarts a challenge, so recovery has a time limit only if the store works.
+        network.scheduleAt(endNanos + RecordChallenge.MIN_WAIT.toNanos(), recordStore::makeReliable);
+        if (plan.addressFaults().clonedAddress() != AddressFaults.NO_CLONE) {
+            int cloneHost = plan.addressCount();
+            network.scheduleAt(
+                    random.nextLong(network.nowNanos(), endNanos - 1), () -> startNodeIfAddressFree(cloneHost));
+            network.scheduleAt(endNanos - 1, () -> findNodeAt(cloneHost).ifPresent(this::crash));
+        }
+    }
+
+    boolean isDnsWrong() {
+        return areAddressFaultsActive && plan.addressFaults().hasWrongDns();
     }
 
     /**
@@ -291,10 +331,12 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
      */
     long runUntilRecovered() {
         long startNanos = network.nowNanos();
+        boolean hasStore = formationSetup != null && formationSetup.hasStore();
+        long limitNanos = plan.maxRecoveryNanos() + (hasStore ? 2 * RecordChallenge.MIN_WAIT.toNanos() : 0);
         while (!isRecovered()) {
-            if (network.nowNanos() - startNanos > plan.maxRecoveryNanos()) {
-                throw new DowningViolationException("the cluster has not recovered " + plan.maxRecoveryNanos() / 1e9
-                        + " s after the faults" + runningNodes());
+            if (network.nowNanos() - startNanos > limitNanos) {
+                throw new DowningViolationException(
+                        "the cluster has not recovered " + limitNanos / 1e9 + " s after the faults" + runningNodes());
             }
             network.runFor(STEP_NANOS);
         }
@@ -347,40 +389,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         if (node.hostedShardsMask() != 0 && !node.hasLease()) {
             coverage.increment("refused-to-act");
         }
-        hasFencedNodeResumed |= BitMasks.contains(fencedNodes, node.nodeIndex) && node.hasLease();
-        checkSingleShardOwner(node);
-    }
-
-    /**
-     * Checks for split brain: while this node hosts shards and holds a lease, no other lease holder may host one of
-     * those shards or belong to a separate cluster.
-     */
-    void checkSingleShardOwner(SimulatedDowningNode node) {
-        long hosted = node.hostedShardsMask();
-        if (hosted == 0 || !node.hasLease() || (formationSetup != null && !formationSetup.hasStore())) {
-            return;
-        }
-        for (SimulatedDowningNode other : nodes) {
-            if (other != null && other != node && (other.hostedShardsMask() & hosted) != 0 && other.hasLease()) {
-                throw new DowningViolationException("nodes " + node.nodeIndex + " and " + other.nodeIndex
-                        + " both act for the same shard" + runningNodes());
-            }
-            if (other != null
-                    && other.hasLease()
-                    && (node.daemon.gossip().members() & other.daemon.gossip().members()) == 0) {
-                throw new DowningViolationException("nodes " + node.nodeIndex + " and " + other.nodeIndex
-                        + " act for two clusters" + runningNodes());
-            }
-        }
-    }
-
-    void checkFencedNodeHasNoLease(SimulatedDowningNode decider, int victim) {
-        fencedNodes |= BitMasks.of(victim);
-        SimulatedDowningNode node = nodes[nodeTable.addressOf(victim)];
-        if (node != null && node.nodeIndex == victim && node.hasLease()) {
-            throw new DowningViolationException("node " + victim + " was fenced by node " + decider.nodeIndex
-                    + " while it holds a lease" + runningNodes());
-        }
+        checker.check(node);
     }
 
     /**
@@ -399,11 +408,6 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
             throw new DowningViolationException("node " + decider.nodeIndex + " lists the victims as "
                     + decision.victims() + " instead of in sorted order " + ordered);
         }
-    }
-
-    /** Returns whether a node has held a lease after it was fenced. */
-    boolean hasFencedNodeResumed() {
-        return hasFencedNodeResumed;
     }
 
     void checkNotSelfRemoved(SimulatedDowningNode observer, long removedNodes) {

@@ -1,6 +1,7 @@
 package dev.muster.simulation.downing;
 
 import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.formation.AdvertisedState;
 import dev.muster.membership.formation.FormationCodec;
@@ -8,11 +9,13 @@ import dev.muster.membership.formation.FormationCodec.Packet;
 import dev.muster.membership.formation.FormationOutput;
 import dev.muster.membership.formation.FormationProtocol;
 import dev.muster.membership.formation.NodeStartTime;
+import dev.muster.membership.lease.RecordMarks;
+import dev.muster.membership.lease.VoterEvidence;
 import java.nio.ByteBuffer;
-import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -22,6 +25,7 @@ import java.util.TreeSet;
  */
 final class FormationDriver implements FormationOutput.Handler {
     private static final FormationCodec CODEC = new FormationCodec("simulation");
+    private static final int MEAN_TICKS_PER_DNS_ANSWER = 60;
     private static final long BASE_EPOCH_SECONDS = 1_700_000_000;
     private static final long PEER_TIMEOUT_NANOS = 1_300 * DowningWorld.MILLISECOND;
 
@@ -31,11 +35,13 @@ final class FormationDriver implements FormationOutput.Handler {
     private final SimulatedDowningNode node;
     private final FormationSetup formationSetup;
     private final FormationProtocol protocol;
+    private final SplittableRandom dnsRandom;
     private final SortedMap<NodeId, LastAdvertisement> peers = new TreeMap<>();
     private SortedMap<NodeId, AdvertisedState> reportedPeers = new TreeMap<>();
     private SortedSet<NodeId> members = new TreeSet<>();
     private byte[] advertisedState = new byte[0];
     private List<NodeId> joinNodes = List.of();
+    private SortedSet<ContactPoint> dnsAnswer;
     private ClusterRecord lastRecord = ClusterRecord.NONE;
 
     FormationDriver(DowningWorld world, SimulatedDowningNode node, FormationSetup formationSetup) {
@@ -49,6 +55,9 @@ final class FormationDriver implements FormationOutput.Handler {
                         new NodeStartTime(world.nodeTable.nodeId(node.nodeIndex), node.localClockNanos(), epochSeconds),
                         formationSetup.settings(),
                         world.network.newRandomStream("entry " + node.nodeIndex));
+        this.dnsRandom = world.network.newRandomStream("dns " + node.nodeIndex);
+        this.dnsAnswer = formationSetup.contacts();
+        protocol.enablePredecessorCheck();
     }
 
     /**
@@ -56,7 +65,12 @@ final class FormationDriver implements FormationOutput.Handler {
      * protocol, broadcasts this node's state, and retries any pending join.
      */
     void tick() {
-        execute(protocol.onContactsDiscovered(node.localClockNanos(), formationSetup.contacts()));
+        if (!world.isDnsWrong()) {
+            dnsAnswer = formationSetup.contacts();
+        } else if (dnsRandom.nextInt(MEAN_TICKS_PER_DNS_ANSWER) == 0) {
+            dnsAnswer = AddressFaults.drawWrongAnswer(formationSetup.contacts(), dnsRandom);
+        }
+        execute(protocol.onContactsDiscovered(node.localClockNanos(), dnsAnswer));
         for (int address = 0; address < world.nodeTable.addressCount; address++) {
             send(address, new SimulatedFrame.Advertisement(node.nodeIndex, ByteBuffer.wrap(advertisedState)));
         }
@@ -129,6 +143,7 @@ final class FormationDriver implements FormationOutput.Handler {
     @Override
     public void joinCluster(FormationOutput.Join output) {
         joinNodes = output.members();
+        node.onJoinAllowed();
     }
 
     @Override
@@ -159,9 +174,27 @@ final class FormationDriver implements FormationOutput.Handler {
         world.recordStore.compareAndSet(node, output.next(), this::onStoreReply, this::onStoreFailure);
     }
 
+    @Override
+    public void checkPredecessor(FormationOutput.CheckPredecessor output) {
+        if (world.isLockReleased(node, world.nodeTable.indexOf(output.node()))) {
+            world.network.scheduleTimer(
+                    node.name,
+                    DowningWorld.MILLISECOND,
+                    () -> execute(protocol.onPredecessorExited(node.localClockNanos(), output.node())));
+        }
+    }
+
+    @Override
+    public void reportExit(FormationOutput.ReportExit output) {
+        node.onExitReported(output.node());
+    }
+
     private void onStoreReply(ClusterRecord current) {
         lastRecord = current;
-        execute(protocol.onRecordReceived(node.localClockNanos(), current, Collections.emptySortedSet()));
+        SortedSet<NodeId> exited =
+                new TreeSet<>(current.voters().isEmpty() ? RecordMarks.formerMembers(current) : current.voters());
+        exited.removeIf(other -> !world.isLockReleased(node, world.nodeTable.indexOf(other)));
+        execute(protocol.onRecordReceived(node.localClockNanos(), current, VoterEvidence.ofExited(exited)));
     }
 
     private void onStoreFailure() {

@@ -29,14 +29,20 @@ record FormationSetup(
             NodeTable nodeTable,
             int contactPointCount,
             FormationSimulation.ProtocolFactory protocolFactory,
-            boolean hasStore) {
+            boolean hasStore,
+            boolean usesDns) {
         SortedSet<ContactPoint> contacts = new TreeSet<>();
         for (int address = 0; address < contactPointCount; address++) {
             contacts.add(nodeTable.nodeId(address).contactPoint());
         }
         ContactSource source = new ContactSource.Listed(contacts);
         return new FormationSetup(
-                FormationSettings.local(source, FormationSettings.defaultInitialNodes(source)),
+                FormationSettings.local(
+                        usesDns
+                                ? new ContactSource.Dns(
+                                        "cluster.test", contacts.first().port())
+                                : source,
+                        FormationSettings.defaultInitialNodes(source)),
                 protocolFactory,
                 contacts,
                 hasStore);

@@ -17,6 +17,11 @@ public final class NodeTable {
     private final List<NodeId> nodes = new ArrayList<>();
 
     public NodeTable(int addressCount, int maxStartsPerAddress) {
+        this(addressCount, maxStartsPerAddress, AddressFaults.NO_CLONE);
+    }
+
+    /** If there is a {@code clonedAddress}, the nodes on the last host advertise it instead of their own. */
+    NodeTable(int addressCount, int maxStartsPerAddress, int clonedAddress) {
         if (addressCount < 1 || addressCount * maxStartsPerAddress > BitMasks.CAPACITY) {
             throw new IllegalArgumentException("the number of nodes must be between 1 and 64, was " + addressCount
                     + " addresses times " + maxStartsPerAddress + " starts");
@@ -24,7 +29,9 @@ public final class NodeTable {
         this.addressCount = addressCount;
         this.nodeCount = addressCount * maxStartsPerAddress;
         for (int nodeIndex = 0; nodeIndex < nodeCount; nodeIndex++) {
-            nodes.add(new NodeId(hostName(nodeIndex % addressCount), PORT, nodeIndex + 1L));
+            int address = nodeIndex % addressCount;
+            boolean isClone = clonedAddress != AddressFaults.NO_CLONE && address == addressCount - 1;
+            nodes.add(new NodeId(hostName(isClone ? clonedAddress : address), PORT, nodeIndex + 1L));
         }
     }
 
@@ -48,8 +55,8 @@ public final class NodeTable {
     /** Returns the bit mask of all nodes that share the address of the given node, including that node. */
     long nodesAtSameAddress(int nodeIndex) {
         long sameAddress = 0;
-        for (int other = nodeIndex % addressCount; other < nodeCount; other += addressCount) {
-            sameAddress |= BitMasks.of(other);
+        for (int other = 0; other < nodeCount; other++) {
+            sameAddress |= nodeId(other).host().equals(nodeId(nodeIndex).host()) ? BitMasks.of(other) : 0;
         }
         return sameAddress;
     }

@@ -6,7 +6,6 @@ import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
 import dev.muster.faults.Links;
 import dev.muster.faults.PauseMode;
-import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.DowningRule;
 import dev.muster.membership.lease.DowningSettings;
 import java.time.Duration;
@@ -45,7 +44,7 @@ final class SickNodeRun {
                         5 * SECOND,
                         List.of(),
                         false,
-                        PortStatus.INCONCLUSIVE,
+                        AddressFaults.NONE,
                         randomFaultPlan(random, nodes, sickDuration.toNanos()),
                         QUIET_NANOS + sickDuration.toNanos()),
                 EnumSet.noneOf(DowningRule.class),

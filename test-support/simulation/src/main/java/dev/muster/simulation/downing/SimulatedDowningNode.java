@@ -1,6 +1,7 @@
 package dev.muster.simulation.downing;
 
 import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.DowningCodec;
@@ -34,11 +35,17 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     private final long[] lastReceivedSequences;
     private GossipModel reportedGossip;
     private long fencedNodes;
+    /** The removed members whose work this node may take over once {@link #unfencedLeaseExpiryNanos} has passed. */
+    private long pendingRemovals;
+
     private long unfencedLeaseExpiryNanos;
     private long exitDeadlineNanos;
     private long reportedDetectorVersion;
     private long clusterId;
     private boolean isTerminated;
+    private boolean hasAskedToLeave;
+    private boolean hasRequestedJoin;
+    private boolean hasJoinRival;
 
     SimulatedDowningNode(DowningWorld world, int nodeIndex) {
         this.world = world;
@@ -49,6 +56,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         this.daemon = new ClusterDaemonModel(world.nodeTable, nodeIndex, world.plan.weaklyUpTicks());
         this.downing = new DowningStateMachine(
                 world.nodeTable.nodeId(nodeIndex), world.plan.settings(), localClockNanos(), world.disabledRules);
+        downing.useOwnRenewalNumbers();
         this.detector = world.createDetector(this);
         this.region = new ShardRegionModel(world.shards, nodeIndex, (message, to) -> sendPekkoMessage(to, message));
         this.lastReceivedSequences = new long[world.nodeTable.nodeCount];
@@ -83,6 +91,10 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
 
     boolean hasLease() {
         return !isTerminated && downing.hasLease(localClockNanos());
+    }
+
+    boolean mayHoldLocks() {
+        return !isTerminated && downing.mayHoldLocks(localClockNanos());
     }
 
     long hostedShardsMask() {
@@ -138,6 +150,32 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         notifyDowningIfGossipChanged();
     }
 
+    /**
+     * Returns whether Pekko may drop this node from its gossip without a decision: it is leaving, or another node asked
+     * to join with the same address while neither had a lease. Such a removal takes effect only after a lease period, and is
+     * checked then. Any other removal is checked at once.
+     */
+    private boolean isRemovableByPekko() {
+        return hasAskedToLeave || hasJoinRival;
+    }
+
+    /** Notes that formation has let this node request to join. */
+    void onJoinAllowed() {
+        if (hasRequestedJoin) {
+            return;
+        }
+        hasRequestedJoin = true;
+        long others = world.nodeTable.nodesAtSameAddress(nodeIndex) & ~BitMasks.of(nodeIndex);
+        BitMasks.forEach(
+                others,
+                index -> world.findRunningNode(index)
+                        .filter(other -> other.hasRequestedJoin && !other.hasLease())
+                        .ifPresent(rival -> {
+                            rival.hasJoinRival = true;
+                            hasJoinRival = true;
+                        }));
+    }
+
     void sendJoinRequest(int member) {
         sendPekkoMessage(member, new PekkoMessage.Join());
     }
@@ -149,6 +187,10 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         notifyDowningIfDetectorChanged();
         daemon.runLeaderActions();
         notifyDowningIfGossipChanged();
+        if (localClockNanos() - unfencedLeaseExpiryNanos >= 0) {
+            world.checker.onRemoved(pendingRemovals);
+            pendingRemovals = 0;
+        }
         if (daemon.isExiting()) {
             exitIfHandOffDone();
         } else if (region.isCoordinator(daemon.gossip()) && world.isMemberInMajorityOfViews(this)) {
@@ -197,7 +239,12 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         }
     }
 
+    void onExitReported(NodeId node) {
+        execute(downing.onProcessExitReported(localClockNanos(), node));
+    }
+
     void leave() {
+        hasAskedToLeave = true;
         daemon.markLeaving(nodeIndex);
         notifyDowningIfGossipChanged();
     }
@@ -229,7 +276,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
             detector.receive(frame);
         }
         if (!isTerminated) {
-            world.checkSingleShardOwner(this);
+            world.checker.check(this);
         }
     }
 
@@ -282,6 +329,13 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         GossipModel next = daemon.gossip();
         if (!isTerminated && daemon.isMember() && !next.equalsIgnoringVersions(reportedGossip)) {
             world.checkNotSelfRemoved(this, reportedGossip.members() & ~next.members());
+            long removed = reportedGossip.members() & ~next.members();
+            pendingRemovals |= removed;
+            BitMasks.forEach(
+                    removed,
+                    node -> world.findRunningNode(node)
+                            .filter(running -> !running.isRemovableByPekko())
+                            .ifPresent(running -> world.checker.onRemoved(BitMasks.of(node))));
             reportedGossip = next;
             execute(downing.onViewChanged(
                     localClockNanos(),
@@ -334,11 +388,18 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     @Override
     public void onSend(DowningOutput.Send output) {
         byte[] bytes = CODEC.encode(new DowningCodec.Packet(world.nodeTable.nodeId(nodeIndex), output.message()));
-        world.network.send(name, output.to().host(), new SimulatedFrame.DowningPacket(ByteBuffer.wrap(bytes)));
+        world.network.send(
+                name,
+                NodeTable.hostName(world.nodeTable.addressOf(world.nodeTable.indexOf(output.to()))),
+                new SimulatedFrame.DowningPacket(ByteBuffer.wrap(bytes)));
     }
 
     @Override
     public void onProbePort(DowningOutput.ProbePort output) {
+        if (world.isLockReleased(this, world.nodeTable.indexOf(output.node()))) {
+            world.network.scheduleTimer(name, DowningWorld.MILLISECOND, () -> onExitReported(output.node()));
+            return;
+        }
         PortStatus portStatus = world.probePort(this, world.nodeTable.indexOf(output.node()));
         long waitNanos = portStatus == PortStatus.INCONCLUSIVE ? world.plan.tickNanos() : DowningWorld.MILLISECOND;
         world.network.scheduleTimer(
@@ -355,7 +416,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     public void onFenced(DowningOutput.Fenced output) {
         int victim = world.nodeTable.indexOf(output.node());
         fencedNodes |= BitMasks.of(victim);
-        world.checkFencedNodeHasNoLease(this, victim);
+        world.checker.onFenced(this, victim);
     }
 
     @Override
@@ -375,7 +436,11 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         ClusterRecord next = output.next();
         world.recordStore.compareAndSet(
                 this,
-                new ClusterRecord(next.revision(), clusterId, next.voters(), next.out()),
+                new ClusterRecord(
+                        next.revision(),
+                        next.clusterId() == 0 ? clusterId : next.clusterId(),
+                        next.voters(),
+                        next.out()),
                 this::onStoreReply,
                 () -> execute(downing.onStoreFailure(localClockNanos())));
     }

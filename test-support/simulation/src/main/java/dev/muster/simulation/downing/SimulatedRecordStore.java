@@ -2,7 +2,9 @@ package dev.muster.simulation.downing;
 
 import dev.muster.membership.ClusterRecord;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -23,6 +25,8 @@ final class SimulatedRecordStore {
     private final List<StoreOutage> outages = new ArrayList<>();
     private ClusterRecord currentRecord = ClusterRecord.NONE;
     private boolean isReliable;
+    /** For each node that has had one, the time of its latest request that gets no reply. */
+    private final Map<Integer, Long> lastFailureNanos = new HashMap<>();
 
     /** A period in which the store is unreachable from the addresses in the bit mask. */
     private record StoreOutage(long fromNanos, long untilNanos, long addresses) {}
@@ -85,8 +89,17 @@ final class SimulatedRecordStore {
             });
         }
         if (!getsReply) {
+            lastFailureNanos.put(caller.nodeIndex, sentNanos);
             world.network.scheduleTimer(caller.name, REQUEST_TIMEOUT_NANOS, onTimeout);
         }
+    }
+
+    /** Returns whether the record holds another cluster than that of {@code node}, whose requests are failing. */
+    boolean isReplacedDuringOutage(SimulatedDowningNode node) {
+        Long failureNanos = lastFailureNanos.get(node.nodeIndex);
+        return currentRecord.clusterId() != node.clusterId()
+                && failureNanos != null
+                && world.network.nowNanos() - failureNanos < 3 * REQUEST_TIMEOUT_NANOS;
     }
 
     private boolean isReachable(SimulatedDowningNode caller) {

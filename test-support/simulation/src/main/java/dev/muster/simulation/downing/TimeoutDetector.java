@@ -80,6 +80,12 @@ final class TimeoutDetector implements SimulatedFailureDetector {
         for (int address = 0; address < nodeTable.addressCount; address++) {
             int newest = newestKnownNodeAt(address);
             if (newest >= 0) {
+                if (address == nodeTable.addressCount - 1 && BitMasks.contains(alive, newest)) {
+                    // A clone displaces the node whose address it has.
+                    statuses.keySet()
+                            .removeIf(other ->
+                                    other.host().equals(nodeTable.nodeId(newest).host()));
+                }
                 statuses.put(
                         nodeTable.nodeId(newest), BitMasks.contains(alive, newest) ? Status.ALIVE : Status.UNREACHABLE);
             }

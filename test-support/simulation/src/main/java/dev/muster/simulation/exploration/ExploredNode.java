@@ -126,8 +126,9 @@ final class ExploredNode implements SimulatedDowningHandler {
     public void onProbePort(DowningOutput.ProbePort output) {
         int other = nodeTable.indexOf(output.node());
         boolean isConnected = cluster.isLinkOpen(nodeIndex, other) && cluster.isLinkOpen(other, nodeIndex);
-        PortStatus portStatus =
-                !isConnected ? PortStatus.INCONCLUSIVE : cluster.isAlive(other) ? PortStatus.OPEN : PortStatus.REFUSED;
+        PortStatus portStatus = !isConnected
+                ? PortStatus.INCONCLUSIVE
+                : cluster.isAlive(other) ? PortStatus.OPEN : PortStatus.REFUSED_DIRECTLY;
         execute(downing.onPortProbed(cluster.nowNanos(), output.node(), portStatus));
     }
 

@@ -332,6 +332,16 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
     }
 
     @Override
+    public void checkPredecessor(FormationOutput.CheckPredecessor output) {
+        throw new AssertionError("there are no node leases in this simulation");
+    }
+
+    @Override
+    public void reportExit(FormationOutput.ReportExit output) {
+        throw new AssertionError("there are no node leases in this simulation");
+    }
+
+    @Override
     public void reportStatus(FormationOutput.ReportStatus output) {
         // The status text is only for operators and does not affect the simulation.
     }

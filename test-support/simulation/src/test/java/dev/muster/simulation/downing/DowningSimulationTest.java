@@ -119,6 +119,8 @@ class DowningSimulationTest {
                 "EVERY_SURVIVOR_CONFIRMS",
                 "LEASE_OUTLIVES_THE_DEAD",
                 "ALLOCATIONS_SURVIVE",
+                "ANSWER_CHALLENGES",
+                "CONFIRM_RECORD",
                 "ASK_THE_REST",
                 "SMALL_CLUSTERS_ASK_ALL"
             })

@@ -6,7 +6,6 @@ import dev.muster.faults.FaultPlan;
 import dev.muster.faults.PauseMode;
 import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.Phase;
-import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.DowningRule;
 import dev.muster.membership.lease.DowningSettings;
 import dev.muster.simulation.downing.DowningWorld.DowningViolationException;
@@ -46,7 +45,7 @@ final class FailedJoinersRun {
                 SECOND,
                 List.of(),
                 false,
-                PortStatus.INCONCLUSIVE,
+                AddressFaults.NONE,
                 randomStalls(random),
                 ROUNDS * ROUND_NANOS);
         this.world = new DowningWorld(seed, plan, disabledRules);

@@ -49,7 +49,10 @@ final class HarmlessFaultsRun {
                 SECOND,
                 List.of(),
                 false,
-                isPartition ? PortStatus.INCONCLUSIVE : PortStatus.REFUSED,
+                isPartition
+                        ? AddressFaults.NONE
+                        : new AddressFaults(
+                                PortStatus.REFUSED, AddressFaults.ExitProof.NONE, false, AddressFaults.NO_CLONE),
                 randomCuts(random, nodes, isPartition),
                 (CUTS + 1) * CUT_INTERVAL_NANOS);
         DowningWorld world = new DowningWorld(seed, plan, disabledRules);

@@ -1,7 +1,6 @@
 package dev.muster.simulation.downing;
 
 import dev.muster.faults.FaultPlan;
-import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.DowningRule;
 import dev.muster.membership.lease.DowningSettings;
 import java.util.ArrayList;
@@ -44,7 +43,7 @@ final class HostLossRun {
                 5 * SECOND,
                 List.of(),
                 true,
-                PortStatus.INCONCLUSIVE,
+                AddressFaults.NONE,
                 new FaultPlan(List.of()),
                 QUIET_NANOS);
         DowningWorld world = new DowningWorld(seed, plan, EnumSet.noneOf(DowningRule.class), SwimDetector::new);

@@ -3,7 +3,6 @@ package dev.muster.simulation.downing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.FaultPlan;
-import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.DowningRule;
 import dev.muster.membership.lease.DowningSettings;
 import java.util.EnumSet;
@@ -114,7 +113,7 @@ class LargeClusterTest {
                 5 * SECOND,
                 List.of(),
                 true,
-                PortStatus.INCONCLUSIVE,
+                AddressFaults.NONE,
                 new FaultPlan(List.of()),
                 SECOND);
         DowningWorld world = new DowningWorld(1, plan, off, SwimDetector::new);

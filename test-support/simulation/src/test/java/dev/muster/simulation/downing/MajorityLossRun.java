@@ -6,7 +6,7 @@ import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
 import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.formation.FormationProtocol;
-import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
+import dev.muster.membership.formation.FormationRule;
 import dev.muster.membership.lease.DowningRule;
 import dev.muster.membership.lease.DowningSettings;
 import dev.muster.simulation.FaultPlanExecutor;
@@ -39,6 +39,16 @@ final class MajorityLossRun {
 
     /** Creates a cluster in which {@code joiners} of the addresses have no node at first. */
     MajorityLossRun(long seed, int addresses, int joiners, Set<DowningRule> disabledRules) {
+        this(seed, addresses, joiners, AddressFaults.NONE, disabledRules, EnumSet.noneOf(FormationRule.class));
+    }
+
+    MajorityLossRun(
+            long seed,
+            int addresses,
+            int joiners,
+            AddressFaults addressFaults,
+            Set<DowningRule> disabledRules,
+            Set<FormationRule> disabledFormationRules) {
         this.random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 29);
         DowningRunPlan plan = new DowningRunPlan(
                 addresses,
@@ -54,14 +64,16 @@ final class MajorityLossRun {
                 2 * SECOND,
                 List.of(),
                 false,
-                PortStatus.INCONCLUSIVE,
+                addressFaults,
                 new FaultPlan(List.of()),
                 2 * FAULTS_NANOS);
         FormationSetup formation = FormationSetup.of(
                 new NodeTable(addresses, 1),
                 addresses - joiners,
-                (startTime, settings, stream) -> new FormationProtocol(startTime, settings, LEASE.plus(GUARD), stream),
-                true);
+                (startTime, settings, stream) ->
+                        new FormationProtocol(startTime, settings, LEASE.plus(GUARD), stream, disabledFormationRules),
+                true,
+                addressFaults.hasWrongDns());
         this.world = new DowningWorld(seed, plan, disabledRules, formation);
         world.runningNodes().subList(addresses - joiners, addresses).forEach(world::crash);
         world.recordStore.setOutage(0, 0);
@@ -70,10 +82,6 @@ final class MajorityLossRun {
     /** Returns whether one of the nodes that were spared was still serving at the end, without having restarted. */
     boolean hasMinorityContinued() {
         return hasMinorityContinued;
-    }
-
-    boolean hasFencedNodeResumed() {
-        return world.hasFencedNodeResumed();
     }
 
     /** Kills random members of a healthy cluster. The others must serve every shard within ten seconds. */
@@ -102,8 +110,8 @@ final class MajorityLossRun {
         });
     }
 
-    /** Kills all members except one that hosts a shard and is not the coordinator, and restarts them later. */
-    Optional<String> killAllButOneHost() {
+    /** Kills all members except one that hosts a shard and is not the coordinator, and restarts them after a delay. */
+    Optional<String> killAllButOneHost(Duration restartDelay) {
         world.shards.enablePartialReplication();
         world.recordStore.makeReliable();
         return world.runAndCatchViolation(() -> {
@@ -121,7 +129,7 @@ final class MajorityLossRun {
                     .reduce((earlier, later) -> later)
                     .ifPresent(victims::remove);
             killSoon(victims, SECOND / 10);
-            world.network.runFor(12 * LEASE.toNanos()); // A node gives up after ten lease periods at the latest.
+            world.network.runFor(restartDelay.toNanos());
             world.startNodesAtFreeAddresses();
             world.runUntilRecovered();
         });
@@ -139,6 +147,7 @@ final class MajorityLossRun {
             List<SimulatedDowningNode> victims = world.runningNodes();
             List<SimulatedDowningNode> spared = removeRandom(victims, random.nextInt(1, (victims.size() + 1) / 2));
             scheduleNetworkFaults(spared, killNanos - startNanos);
+            world.startAddressFaults(startNanos + FAULTS_NANOS);
             if (random.nextBoolean()) {
                 world.recordStore.setOutage(startNanos, killNanos + random.nextLong(3 * SECOND));
             }

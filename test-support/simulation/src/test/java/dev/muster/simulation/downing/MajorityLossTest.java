@@ -2,7 +2,9 @@ package dev.muster.simulation.downing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.membership.formation.FormationRule;
 import dev.muster.membership.lease.DowningRule;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
@@ -17,6 +19,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MajorityLossTest {
     private static final Set<DowningRule> NONE = EnumSet.noneOf(DowningRule.class);
     private static final int MAX_SEEDS = 2_000;
+    /** A node gives up after ten lease periods at the latest. */
+    private static final Duration AFTER_GIVING_UP = Duration.ofSeconds(36);
+
+    private static final String RESUMED = "has resumed after it was fenced";
 
     @Test
     void one_of_three_continues_within_ten_seconds() {
@@ -42,8 +48,28 @@ class MajorityLossTest {
     @Test
     @Tag("slow")
     void a_survivor_that_may_lack_a_shard_allocation_does_not_continue() {
-        assertThat(findViolation(5, seed -> new MajorityLossRun(seed, 9, 0, NONE).killAllButOneHost()))
+        assertThat(findViolation(5, seed -> new MajorityLossRun(seed, 9, 0, NONE).killAllButOneHost(AFTER_GIVING_UP)))
                 .isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void members_that_restart_at_once_do_not_join_a_survivor_that_may_lack_a_shard_allocation() {
+        assertThat(findViolation(
+                        20, seed -> new MajorityLossRun(seed, 9, 0, NONE).killAllButOneHost(Duration.ofSeconds(1))))
+                .isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void the_simulation_detects_restarts_that_remove_their_predecessors() {
+        Set<FormationRule> off = EnumSet.of(FormationRule.AWAIT_PREDECESSOR);
+
+        assertThat(findViolation(
+                        20,
+                        seed -> new MajorityLossRun(seed, 9, 0, AddressFaults.NONE, NONE, off)
+                                .killAllButOneHost(Duration.ofSeconds(1))))
+                .hasValueSatisfying(violation -> assertThat(violation).contains("no member has a replica"));
     }
 
     @Test
@@ -60,12 +86,10 @@ class MajorityLossTest {
 
     @Tag("slow")
     @ParameterizedTest
-    @CsvSource({"6092", "6296", "9115"})
-    void a_node_that_must_down_itself_does_not_admit_members_to_the_record(long seed) {
-        MajorityLossRun run = createRandomRun(seed, NONE);
-
-        assertThat(run.killMajorityAmidFaults()).isEmpty();
-        assertThat(run.hasFencedNodeResumed()).isFalse();
+    @CsvSource({"1906", "6092", "6296", "9115"})
+    void a_fenced_node_does_not_resume_with_members_that_joined_after_the_decision(long seed) {
+        assertThat(createRandomRun(seed, AddressFaults.NONE, NONE).killMajorityAmidFaults())
+                .isEmpty();
     }
 
     @Test
@@ -79,24 +103,19 @@ class MajorityLossTest {
     @Test
     @Tag("slow")
     void a_fenced_survivor_does_not_resume_with_one_that_missed_the_decision() {
-        assertThat(hasFencedNodeResumedAfterUnseenDecision(NONE)).isFalse();
+        assertThat(findViolationAfterUnseenDecision(NONE)).isEmpty();
     }
 
     @Test
     @Tag("slow")
     void the_simulation_detects_an_eviction_that_only_one_survivor_confirms() {
-        assertThat(hasFencedNodeResumedAfterUnseenDecision(EnumSet.of(DowningRule.EVERY_SURVIVOR_CONFIRMS)))
-                .isTrue();
+        assertThat(findViolationAfterUnseenDecision(EnumSet.of(DowningRule.EVERY_SURVIVOR_CONFIRMS)))
+                .hasValueSatisfying(violation -> assertThat(violation).contains(RESUMED));
     }
 
-    private static boolean hasFencedNodeResumedAfterUnseenDecision(Set<DowningRule> disabledRules) {
-        return LongStream.rangeClosed(1, 30).anyMatch(seed -> {
-            MajorityLossRun run = new MajorityLossRun(seed, 5, 0, disabledRules);
-            assertThat(run.killMajorityAfterUnseenDecision())
-                    .as("seed %d", seed)
-                    .isEmpty();
-            return run.hasFencedNodeResumed();
-        });
+    private static Optional<String> findViolationAfterUnseenDecision(Set<DowningRule> disabledRules) {
+        return findViolation(
+                30, seed -> new MajorityLossRun(seed, 5, 0, disabledRules).killMajorityAfterUnseenDecision());
     }
 
     @Test
@@ -104,12 +123,10 @@ class MajorityLossTest {
     void the_simulation_detects_a_proof_that_was_obtained_without_a_lease() {
         DowningRule rule = DowningRule.LEASE_OUTLIVES_THE_DEAD;
 
-        assertThat(LongStream.rangeClosed(1, MAX_SEEDS).anyMatch(seed -> {
-                    MajorityLossRun run = createRandomRun(seed, EnumSet.of(rule));
-                    run.killMajorityAmidFaults();
-                    return hasResumedByEvictingMajority(seed, run);
-                }))
-                .isTrue();
+        assertThat(findViolation(
+                        MAX_SEEDS,
+                        seed -> createRandomRun(seed, EnumSet.of(rule)).killMajorityAmidFaults()))
+                .hasValueSatisfying(violation -> assertThat(violation).contains(RESUMED));
     }
 
     @Test
@@ -117,7 +134,7 @@ class MajorityLossTest {
     void the_simulation_detects_survivors_that_lack_a_shard_allocation() {
         Set<DowningRule> off = EnumSet.of(DowningRule.ALLOCATIONS_SURVIVE);
 
-        assertThat(findViolation(5, seed -> new MajorityLossRun(seed, 9, 0, off).killAllButOneHost()))
+        assertThat(findViolation(5, seed -> new MajorityLossRun(seed, 9, 0, off).killAllButOneHost(AFTER_GIVING_UP)))
                 .hasValueSatisfying(violation -> assertThat(violation).contains("no member has a replica"));
     }
 
@@ -126,33 +143,22 @@ class MajorityLossTest {
         for (long seed = 1; seed <= seeds; seed++) {
             MajorityLossRun run = createRandomRun(seed, NONE);
             assertThat(run.killMajorityAmidFaults()).as("seed %d", seed).isEmpty();
-            assertThat(hasResumedByEvictingMajority(seed, run))
-                    .as("a fenced node resumed in seed %d", seed)
-                    .isFalse();
             continued += run.hasMinorityContinued() ? 1 : 0;
         }
-        assertThat(continued).as("runs in which the minority continued").isBetween(seeds / 5, seeds * 4 / 5);
+        // Half of the runs give the survivors proof of the exits.
+        assertThat(continued).as("runs in which the minority continued").isBetween(seeds / 10, seeds * 4 / 10);
     }
 
-    /**
-     * Returns whether a fenced node resumed in {@code run}, but does not if a minority may not evict. The comparison
-     * excludes the other way to resume that docs/internals/split-brain.md lists as a remaining risk, which seed 1906
-     * shows.
-     */
-    static boolean hasResumedByEvictingMajority(long seed, MajorityLossRun run) {
-        if (!run.hasFencedNodeResumed()) {
-            return false;
-        }
-        MajorityLossRun control = createRandomRun(seed, EnumSet.of(DowningRule.SURVIVORS_CONTINUE));
-        control.killMajorityAmidFaults();
-        return !control.hasFencedNodeResumed();
+    static MajorityLossRun createRandomRun(long seed, Set<DowningRule> disabledRules) {
+        return createRandomRun(seed, AddressFaults.random(seed, 3, true), disabledRules);
     }
 
     /** Creates a cluster of three to seven members. In a fifth of the runs, two more nodes join later. */
-    static MajorityLossRun createRandomRun(long seed, Set<DowningRule> disabledRules) {
+    static MajorityLossRun createRandomRun(long seed, AddressFaults addressFaults, Set<DowningRule> disabledRules) {
         int members = new int[] {3, 5, 3, 4, 5, 3, 5, 6, 3, 5, 7}[(int) (seed % 11)];
         int joiners = seed % 5 == 0 ? 2 : 0;
-        return new MajorityLossRun(seed, members + joiners, joiners, disabledRules);
+        return new MajorityLossRun(
+                seed, members + joiners, joiners, addressFaults, disabledRules, EnumSet.noneOf(FormationRule.class));
     }
 
     private static Optional<String> findViolation(int seeds, LongFunction<Optional<String>> run) {

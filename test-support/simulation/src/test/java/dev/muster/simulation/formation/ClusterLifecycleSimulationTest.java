@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.formation.FormationProtocol;
 import dev.muster.membership.formation.FormationRule;
+import dev.muster.membership.lease.DowningRule;
 import dev.muster.simulation.downing.ClusterLifecycleRun;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Simulates formation, downing, supervisor restarts and the store together. */
@@ -62,6 +65,28 @@ class ClusterLifecycleSimulationTest {
             dev.muster.membership.lease.DowningRule rule) {
         assertThat(run(1, ClusterLifecycleRun.StoreMode.SHARED, ALL, EnumSet.of(rule)))
                 .hasValueSatisfying(broken -> assertThat(broken).contains("while it holds a lease"));
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @CsvSource({"CHALLENGE, act for two clusters", "AWAIT_PREDECESSOR, has a lease after it was removed"})
+    void the_simulation_detects_formation_that_trusts_an_address(FormationRule rule, String violation) {
+        assertThat(findFirstViolation(EnumSet.of(rule), ALL_OF_DOWNING)).contains(violation);
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @CsvSource({"ANSWER_CHALLENGES", "CONFIRM_RECORD"})
+    void the_simulation_detects_members_that_ignore_a_challenge(DowningRule rule) {
+        assertThat(findFirstViolation(ALL, EnumSet.of(rule))).contains("act for two clusters");
+    }
+
+    private static String findFirstViolation(Set<FormationRule> off, Set<DowningRule> offInDowning) {
+        return LongStream.rangeClosed(1, 500)
+                .mapToObj(seed -> run(seed, ClusterLifecycleRun.StoreMode.SHARED, off, offInDowning))
+                .flatMap(Optional::stream)
+                .findFirst()
+                .orElse("none");
     }
 
     private static Optional<String> run(

@@ -1,0 +1,11 @@
+package dev.muster.membership.lease;
+
+import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.Witness;
+import java.util.concurrent.CompletionStage;
+
+/** A witness whose store shows signs of life of nodes that do not answer a {@link RecordChallenge}. */
+public interface ActivityWitness extends Witness {
+    /** Returns whether such a node, possibly a voter of {@code record}, is using the store. False proves nothing. */
+    CompletionStage<Boolean> isEarlierReleaseActive(ClusterRecord record);
+}

@@ -1,0 +1,79 @@
+package dev.muster.membership.lease;
+
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Tracks until when no other cluster can have replaced this one. A store request that finds this cluster in the record,
+ * without a challenge, confirms that for a fixed time after the request was <i>sent</i>, because a later
+ * {@link RecordChallenge} takes longer.
+ *
+ * <p>Votes carry the voter's confirmation, so one member's reads are enough for the whole cluster. A confirmation is
+ * passed on only once, which keeps clock drift from adding up. Not thread safe.
+ */
+final class RecordConfirmation {
+    /** Not a setting, because a challenger and the members that it cannot reach must agree on it. */
+    static final long VALIDITY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private static final int MAX_TRACKED_RENEWALS = 16;
+
+    private final NavigableMap<Long, Long> renewalSentNanos = new TreeMap<>();
+    private long ownExpiryNanos;
+    private long expiryNanos;
+
+    RecordConfirmation(long nowNanos) {
+        this.ownExpiryNanos = nowNanos;
+        this.expiryNanos = nowNanos;
+    }
+
+    void onConfirmedByStore(long requestSentNanos) {
+        ownExpiryNanos = requestSentNanos + VALIDITY_NANOS;
+        extendUntil(ownExpiryNanos);
+    }
+
+    void onRenewalSent(long nowNanos, long renewalNumber) {
+        renewalSentNanos.put(renewalNumber, nowNanos);
+        if (renewalSentNanos.size() > MAX_TRACKED_RENEWALS) {
+            renewalSentNanos.pollFirstEntry();
+        }
+    }
+
+    /** Adopts the voter's confirmation. It is counted from the renewal, because the vote may have been delayed. */
+    void onVote(LeaseMessage.Vote vote) {
+        Long sentNanos = renewalSentNanos.get(vote.number());
+        if (sentNanos != null && vote.confirmedNanos() > 0) {
+            extendUntil(sentNanos + vote.confirmedNanos());
+        }
+    }
+
+    private void extendUntil(long nextExpiryNanos) {
+        if (nextExpiryNanos - expiryNanos > 0) {
+            expiryNanos = nextExpiryNanos;
+        }
+    }
+
+    /** Ends the confirmation now, so that a late vote cannot revive it. */
+    void drop(long nowNanos) {
+        renewalSentNanos.clear();
+        ownExpiryNanos = nowNanos;
+        expiryNanos = nowNanos;
+    }
+
+    /** Returns the time left of the confirmation that this node has obtained from the store itself. */
+    long ownRemainingNanos(long nowNanos) {
+        return Math.max(0, ownExpiryNanos - nowNanos);
+    }
+
+    long ageNanos(long nowNanos) {
+        return VALIDITY_NANOS - (expiryNanos - nowNanos);
+    }
+
+    boolean isValid(long nowNanos) {
+        return expiryNanos - nowNanos > 0;
+    }
+
+    long expiryNanos() {
+        return expiryNanos;
+    }
+}

@@ -1,0 +1,91 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.typesafe.config.ConfigFactory;
+import dev.muster.postgresql.PostgresqlServer;
+import dev.muster.runtime.coordination.Lock;
+import dev.muster.runtime.shutdown.ResourceStack;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Starts two instances on one database as if in two containers: each has its own lock directory, and the port that the
+ * first advertises is closed for the second.
+ */
+class SecondInstanceTest {
+    private static final String LOCK_DIRECTORY = "muster.downing.lock-directory";
+    private static final String JOIN_TIMEOUT = "muster.join-timeout";
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    private final ResourceStack resources = new ResourceStack();
+    private String url;
+    private Relay storeRoute;
+    private Node first;
+    private Lock lock;
+
+    @BeforeEach
+    void startFirst(@TempDir Path directory) throws IOException {
+        PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
+        PostgresqlServer server = PostgresqlServer.shared();
+        url = server.createDatabase();
+        storeRoute = resources.add(Relay.between(0, server.port()));
+        first = resources.add(instance(url.replace(":" + server.port(), ":" + storeRoute.port()))
+                .host("127.0.0.1")
+                .port(NodeStartTest.freePort())
+                .bind("127.0.0.1", NodeStartTest.freePort())
+                .start());
+        lock = first.locks().acquire("bills", PATIENCE);
+        System.setProperty(LOCK_DIRECTORY, directory.toString());
+        System.setProperty(JOIN_TIMEOUT, "5s");
+        ConfigFactory.invalidateCaches();
+    }
+
+    @AfterEach
+    void stop() {
+        System.clearProperty(LOCK_DIRECTORY);
+        System.clearProperty(JOIN_TIMEOUT);
+        ConfigFactory.invalidateCaches();
+        resources.close();
+    }
+
+    @Test
+    void the_second_instance_waits_and_names_the_running_one() {
+        assertThatThrownBy(() -> resources.add(instance(url).start()))
+                .isInstanceOf(StartFailure.class)
+                .hasMessageContainingAll(
+                        "it is running at [" + first.self().node().address(), "muster.seeds");
+
+        assertThat(lock.isHeld()).isTrue();
+    }
+
+    @Test
+    @Tag("slow")
+    void an_instance_without_the_store_answers_reads_but_loses_its_lock_before_it_is_replaced() throws IOException {
+        first.entity(Tally.class, "a").await(new Tally.Add(1));
+        storeRoute.close();
+
+        Node second = resources.add(instance(url).start());
+
+        assertThat(lock.isHeld()).isFalse();
+        assertThat(first.entity(Tally.class, "a").await(new Tally.Get())).isEqualTo(1);
+        assertThat(second.locks().acquire("bills", PATIENCE).token()).isGreaterThan(lock.token());
+        storeRoute.listen(storeRoute.port());
+        await().atMost(PATIENCE)
+                .failFast(lock::isHeld)
+                .until(() -> first.system().whenTerminated().isCompleted());
+    }
+
+    private static Node.Builder instance(String url) {
+        return Node.named("shop").postgresql(url).coordination().entity(Tally.class, Tally::new);
+    }
+}

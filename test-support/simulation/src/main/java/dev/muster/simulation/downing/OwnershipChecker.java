@@ -1,0 +1,67 @@
+package dev.muster.simulation.downing;
+
+import dev.muster.simulation.downing.DowningWorld.DowningViolationException;
+
+/** Checks the promise of one owner throughout a run, and throws a {@link DowningViolationException} if it is broken. */
+final class OwnershipChecker {
+    private final DowningWorld world;
+    private long fencedNodes;
+    private long removedNodes;
+
+    OwnershipChecker(DowningWorld world) {
+        this.world = world;
+    }
+
+    void onFenced(SimulatedDowningNode decider, int victim) {
+        world.findRunningNode(victim).filter(SimulatedDowningNode::hasLease).ifPresent(node -> {
+            throw violation("node " + victim + " was fenced by node " + decider.nodeIndex + " while it holds a lease");
+        });
+        fencedNodes |= BitMasks.of(victim);
+    }
+
+    /** Notes that a member now treats {@code nodes} as removed, and may take over their work. */
+    void onRemoved(long nodes) {
+        removedNodes |= nodes;
+        BitMasks.forEach(nodes, node -> world.findRunningNode(node).ifPresent(this::check));
+    }
+
+    /** Checks that {@code node}, if it has a lease, is neither fenced nor removed and is the only owner of its work. */
+    void check(SimulatedDowningNode node) {
+        if (!node.hasLease()) {
+            return;
+        }
+        if (BitMasks.contains(fencedNodes, node.nodeIndex)) {
+            throw violation("node " + node.nodeIndex + " has resumed after it was fenced");
+        }
+        if (BitMasks.contains(removedNodes, node.nodeIndex)) {
+            throw violation("node " + node.nodeIndex + " has a lease after it was removed");
+        }
+        if (node.hostedShardsMask() == 0 || (world.formationSetup != null && !world.formationSetup.hasStore())) {
+            return;
+        }
+        for (SimulatedDowningNode other : world.runningNodes()) {
+            if (other != node && other.hasLease()) {
+                checkPair(node, other);
+            }
+        }
+    }
+
+    private void checkPair(SimulatedDowningNode node, SimulatedDowningNode other) {
+        if ((node.daemon.gossip().members() & other.daemon.gossip().members()) == 0) {
+            if (!onlyAnswersReads(node) && !onlyAnswersReads(other)) {
+                throw violation("nodes " + node.nodeIndex + " and " + other.nodeIndex + " act for two clusters");
+            }
+        } else if ((other.hostedShardsMask() & node.hostedShardsMask()) != 0) {
+            throw violation("nodes " + node.nodeIndex + " and " + other.nodeIndex + " both act for the same shard");
+        }
+    }
+
+    /** Entities in memory keep answering through a store outage, even in a replaced cluster, but it holds no locks. */
+    private boolean onlyAnswersReads(SimulatedDowningNode node) {
+        return world.recordStore.isReplacedDuringOutage(node) && !node.mayHoldLocks();
+    }
+
+    private DowningViolationException violation(String problem) {
+        return new DowningViolationException(problem + world.runningNodes());
+    }
+}
