@@ -60,6 +60,9 @@ spec:
                 -XX:+ExitOnOutOfMemoryError
             - name: MUSTER_PROFILE
               value: lan
+            # The volume outlives the container, so a restarted node can prove that its predecessor has exited.
+            - name: MUSTER_DOWNING_LOCK_DIRECTORY
+              value: /run/muster
 
             - name: MUSTER_STORE
               value: postgresql
@@ -165,6 +168,8 @@ spec:
               readOnly: true
             - name: tmp
               mountPath: /tmp
+            - name: locks
+              mountPath: /run/muster
       volumes:
         - name: tls
           secret:
@@ -177,3 +182,6 @@ spec:
         - name: tmp
           emptyDir:
             sizeLimit: 256Mi
+        - name: locks
+          emptyDir:
+            sizeLimit: 4Mi
