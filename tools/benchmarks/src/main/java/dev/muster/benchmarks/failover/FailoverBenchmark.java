@@ -42,9 +42,11 @@ public final class FailoverBenchmark {
         BenchCluster.describeMachineAndPekko(sheet);
         sheet.addNote("additional JVM flags: " + String.join(" ", FailoverCluster.JVM_FLAGS));
         sheet.addNote("tuned: stock Pekko with " + String.join(" ", FailoverSubject.TUNED.jvmFlags()));
+        sheet.addNote("hosts: Muster with " + String.join(" ", FailoverSubject.HOSTS.jvmFlags()));
         Optional<String> nftablesProblem = NftablesNetwork.unavailable();
-        if (nftablesProblem.isPresent() && benchmark.faults.remove(FailoverFault.CUT)) {
-            sheet.addNote("mode cut is skipped because " + nftablesProblem.get());
+        if (nftablesProblem.isPresent()
+                && benchmark.faults.removeAll(List.of(FailoverFault.CUT, FailoverFault.VANISH))) {
+            sheet.addNote("the modes cut and vanish are skipped because " + nftablesProblem.get());
         }
         List<BuildVariant> variants = BuildVariant.fromOptions(
                 options, new Defaults(String.join(",", FailoverSubject.labels()), "muster"), FailoverSubject.labels());

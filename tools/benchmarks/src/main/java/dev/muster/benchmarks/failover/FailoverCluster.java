@@ -142,6 +142,10 @@ final class FailoverCluster implements AutoCloseable {
     private void injectFault(FailoverFault fault, int nodeIndex) throws IOException, InterruptedException {
         switch (fault) {
             case KILL, KILL_OLDEST -> cluster.child(nodeIndex).kill();
+            case VANISH -> {
+                cluster.child(nodeIndex).kill();
+                network.isolate(nodeIndex);
+            }
             case PAUSE -> cluster.child(nodeIndex).pause();
             case CUT -> network.isolate(nodeIndex);
         }

@@ -10,6 +10,8 @@ enum FailoverFault {
     KILL,
     /** Kills the oldest node, which runs the shard coordinator. */
     KILL_OLDEST,
+    /** Kills the process and then drops all packets to it, as when a container takes its address with it. */
+    VANISH,
     /** Suspends the process with SIGSTOP. */
     PAUSE,
     /** Drops all packets to and from the node. */

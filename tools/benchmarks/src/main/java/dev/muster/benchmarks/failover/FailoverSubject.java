@@ -9,6 +9,8 @@ import java.util.Locale;
 enum FailoverSubject {
     /** Muster with its defaults. */
     MUSTER(SubjectKind.MUSTER),
+    /** Muster as on separate hosts: with the {@code lan} profile, and no file lock that could prove an exit. */
+    HOSTS(SubjectKind.MUSTER),
     /** Pekko with its defaults. */
     PEKKO(SubjectKind.TYPED),
     /**
@@ -40,6 +42,10 @@ enum FailoverSubject {
     }
 
     List<String> jvmFlags() {
-        return this == TUNED ? List.of("-Dpekko.cluster.split-brain-resolver.stable-after=7s") : List.of();
+        return switch (this) {
+            case HOSTS -> List.of("-Dmuster.profile=lan", "-Dmuster.downing.lock-directory=/dev/null");
+            case TUNED -> List.of("-Dpekko.cluster.split-brain-resolver.stable-after=7s");
+            case MUSTER, PEKKO -> List.of();
+        };
     }
 }
