@@ -100,7 +100,8 @@ public final class CoordinatorSingleton {
         return Option.apply(
                 hasNoStore
                         ? new AllShardsRemembered(allocation.allShards())
-                        : new EventSourcedRememberEntitiesProvider(typeName, settings));
+                        : new RememberedShardsActor.Provider(
+                                new EventSourcedRememberEntitiesProvider(typeName, settings).coordinatorStoreProps()));
     }
 
     private static Props singletonProps(Props coordinator, ClusterShardingSettings settings) {
