@@ -2,12 +2,14 @@ package dev.muster.persistence.store;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
+import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 
 /**
  * The stores that one actor system has opened, at most one of each kind. They stay open until the system terminates.
@@ -15,6 +17,7 @@ import org.apache.pekko.actor.Extension;
  */
 public final class OpenStores implements Extension {
     private static final Id ID = new Id();
+    private static final String PROBE_ID = "muster:probe";
 
     private final ExtendedActorSystem system;
     private final Map<Class<?>, Store> stores = new HashMap<>();
@@ -42,6 +45,13 @@ public final class OpenStores implements Extension {
             stores.put(kind, store);
         }
         return kind.cast(store);
+    }
+
+    /** Checks that the open stores accept a request, by deleting the snapshots of an id that has none. */
+    public synchronized CompletableFuture<Void> probe() {
+        return CompletableFuture.allOf(stores.values().stream()
+                .map(store -> store.snapshots().delete(PROBE_ID, SnapshotSelectionCriteria.latest()))
+                .toArray(CompletableFuture<?>[]::new));
     }
 
     private static final class Id extends AbstractExtensionId<OpenStores> {

@@ -93,6 +93,7 @@ public final class NodeConfig {
         roles.add(MessageRoles.WORKFLOW_GRAPHS);
         roles.add(MessageRoles.WATCHES);
         roles.add(MessageRoles.LOAD_REPORTS);
+        roles.add(MessageRoles.STORE_REPORTS);
         roles.add(Consumers.STRIPES_ROLE);
         roles.add(Consumers.SKIPS_ROLE);
         roles.add(AdminRoutes.ROLE);

@@ -10,7 +10,10 @@ import dev.muster.membership.NodeLease;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.provider.ServedStore;
+import dev.muster.persistence.store.OpenStores;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
@@ -36,6 +39,7 @@ import dev.muster.runtime.store.StoreReaders;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.ShardingSettings;
+import dev.muster.sharding.placement.StoreAccess;
 import dev.muster.sharding.release.ReleaseContract;
 import dev.muster.sharding.release.ReleaseManager;
 import dev.muster.sharding.startup.StoreChecks;
@@ -233,6 +237,7 @@ public final class NodeStartup {
                 plan.types().hosted(),
                 plan.types().callOnly(),
                 new ShardingSettings(hosting.shards(), hosting.movesAtOnce())));
+        StoreAccess.of(system).start(plan.storedTypeNames(), () -> isStoreLost(system), OpenStores.of(system)::probe);
         StoreEventHistory.of(system).setStore(() -> StoreReaders.openView(system));
         this.releaseManager = new ReleaseManager(system.classicSystem(), plan.protocolHash());
 
@@ -263,6 +268,11 @@ public final class NodeStartup {
                 api,
                 shutdown,
                 new CompletableFuture<>());
+    }
+
+    /** A store that is full, locked or damaged is so for every node, so moving shards would not help. */
+    private static boolean isStoreLost(ActorSystem<?> system) {
+        return StoreHealth.of(system).faults().stream().anyMatch(fault -> fault.kind() == StoreFault.Kind.UNAVAILABLE);
     }
 
     private static Crdts startReplication(

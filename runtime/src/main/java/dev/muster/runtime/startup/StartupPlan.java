@@ -168,6 +168,14 @@ public record StartupPlan(
         return hasDurableKeys() || types.inRelease().stream().anyMatch(StartupPlan::usesJournal);
     }
 
+    /** Returns the names of the hosted entity types that need the store. */
+    List<String> storedTypeNames() {
+        return types.hosted().stream()
+                .filter(StartupPlan::usesJournal)
+                .map(EntityType::name)
+                .toList();
+    }
+
     private static boolean usesJournal(EntityType<?> type) {
         return EventSourcedEntity.class.isAssignableFrom(type.type())
                 || DurableEntity.class.isAssignableFrom(type.type())

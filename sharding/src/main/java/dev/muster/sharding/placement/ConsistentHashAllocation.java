@@ -1,6 +1,7 @@
 package dev.muster.sharding.placement;
 
 import dev.muster.membership.NodeLease;
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.release.MessageRoles;
 import dev.muster.sharding.release.ReleaseRoles;
@@ -31,6 +32,7 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.sharding.ShardCoordinator;
 import org.apache.pekko.dispatch.Futures;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 import scala.collection.immutable.IndexedSeq;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
@@ -42,6 +44,7 @@ import scala.jdk.javaapi.FutureConverters;
  * fails and Pekko retries.
  */
 public final class ConsistentHashAllocation extends ShardCoordinator.AbstractShardAllocationStrategy {
+    private static final Logger LOG = OneLineLogger.of(ConsistentHashAllocation.class);
     private static final Set<MemberStatus> UP_STATUSES =
             Set.of(MemberStatus.up(), MemberStatus.shuttingDown(), MemberStatus.shutDown());
 
@@ -51,6 +54,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     private final Function<SortedMap<String, SortedSet<ShardId>>, CompletionStage<Collection<ShardId>>> prepareHandOffs;
     private final ShardBalancing balancing;
     private final ShardMoveStats moveStats;
+    private final StoreAccessTable storeAccess;
     private final String typeName;
     private volatile @Nullable CachedPlacement cachedPlacement;
 
@@ -73,6 +77,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         this.typeName = typeName;
         this.balancing = balancing;
         this.moveStats = ShardMoveStats.of(system);
+        this.storeAccess = StoreAccess.of(system).table();
         this.prepareHandOffs = prepareHandOffs;
         HostRoles.parse(hostAndPort(cluster.selfAddress()), cluster.getSelfRoles());
     }
@@ -111,7 +116,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     public List<String> shardsToPreallocate(Map<ActorRef, IndexedSeq<String>> allocations) {
         CurrentClusterState state = cluster.state();
         SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(regionsOfHosts(state, allocations));
-        List<PlacementMember> peers = hostingMembers(state, typeName, hosted.keySet());
+        List<PlacementMember> peers = targetMembers(state, hosted.keySet());
         return policy.shouldPreallocateAll(hosted, peers)
                         && balancing.plannedHosts(typeName, peers).isEmpty()
                 ? allShards()
@@ -138,7 +143,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         Map<ActorRef, IndexedSeq<String>> hostRegions = regionsOfHosts(state, allocations);
         SortedMap<String, ActorRef> regions = new TreeMap<>();
         hostRegions.keySet().forEach(region -> regions.put(addressOf(region), region));
-        List<PlacementMember> peers = hostingMembers(state, typeName, regions.keySet());
+        List<PlacementMember> peers = targetMembers(state, regions.keySet());
         Map<String, ActorRef> homes = new TreeMap<>();
         SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(hostRegions);
         SortedSet<ShardId> unplanned = new TreeSet<>(shards);
@@ -158,8 +163,10 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     }
 
     /**
-     * Returns the shards that should move and have been quiesced. Pekko starts moving them when the future completes,
-     * and may call this method again in the meantime.
+     * Returns the shards that should move. Pekko starts moving them when the future completes, and may call this method
+     * again in the meantime.
+     *
+     * <p>Balancing pauses while a host without the store has not been evacuated. It then continues without that host.
      */
     @Override
     public Future<Set<String>> rebalance(
@@ -167,9 +174,83 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         CurrentClusterState state = cluster.state();
         SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(regionsOfHosts(state, currentShardAllocations));
         List<PlacementMember> peers = hostingMembers(state, typeName, hosted.keySet());
+        List<String> evacuating = hostsToEvacuate(peers, hosted.keySet());
+        evacuating.forEach(this::markEvacuated);
+        long nowNanos = System.nanoTime();
+        List<String> evacuated = storeAccess.evacuatedHosts(typeName, nowNanos);
+        if (!evacuated.containsAll(storeAccess.blockedHosts(typeName, nowNanos))
+                || !shardsOn(evacuated, hosted).isEmpty()) {
+            balancing.suspend(typeName);
+            // As when a node leaves, each shard quiesces once Pekko stops it. Preparing the hand-off would start the
+            // shard's owner actor, which needs the store if entities are remembered.
+            Set<String> due = shardsOn(evacuating, hosted);
+            due.removeAll(rebalanceInProgress);
+            moveStats.record(MoveCause.STORE, due.size());
+            return Futures.successful(due);
+        }
+        hosted.keySet().removeAll(evacuated);
+        return balance(state, hosted, excludeHosts(peers, evacuated), rebalanceInProgress);
+    }
+
+    /** Returns whether a region should hand off all its shards because its node has lost the store. */
+    boolean shouldEvacuate(ActorRef region, Map<ActorRef, IndexedSeq<String>> allocations) {
+        Set<String> registered = shardsByAddress(allocations).keySet();
+        return hostsToEvacuate(hostingMembers(cluster.state(), typeName, registered), registered)
+                .contains(addressOf(region));
+    }
+
+    /** A hand-off needs a reply from every region, so none starts while a member is unreachable. */
+    private List<String> hostsToEvacuate(List<PlacementMember> peers, Set<String> registered) {
+        return cluster.state().getUnreachable().isEmpty()
+                ? storeAccess.hostsToEvacuate(typeName, eligibleHosts(peers, registered), System.nanoTime())
+                : List.of();
+    }
+
+    private void markEvacuated(String host) {
+        if (storeAccess.markEvacuated(host)) {
+            LOG.warn(
+                    "Moving the shards of stored entities away from [{}], because it has been unable to use the store for {} s while other nodes can. Check its connection to the store. It gets shards again {} s after it recovers.",
+                    host,
+                    StoreAccessTable.EVACUATION_DELAY.toSeconds(),
+                    StoreAccessTable.RETURN_DELAY.toSeconds());
+        }
+    }
+
+    /** Returns the members that host the type, except those that get no shards for lack of the store. */
+    private List<PlacementMember> targetMembers(CurrentClusterState state, Set<String> registered) {
+        List<PlacementMember> peers = hostingMembers(state, typeName, registered);
+        return excludeHosts(
+                peers, storeAccess.hostsToAvoid(typeName, eligibleHosts(peers, registered), System.nanoTime()));
+    }
+
+    private static List<String> eligibleHosts(List<PlacementMember> peers, Set<String> registered) {
+        return peers.stream()
+                .filter(PlacementPolicy::isEligible)
+                .map(PlacementMember::address)
+                .filter(registered::contains)
+                .toList();
+    }
+
+    private static List<PlacementMember> excludeHosts(List<PlacementMember> peers, List<String> hosts) {
+        return peers.stream().filter(peer -> !hosts.contains(peer.address())).toList();
+    }
+
+    private static Set<String> shardsOn(List<String> hosts, Map<String, Collection<ShardId>> hosted) {
+        return hosts.stream()
+                .flatMap(host -> hosted.getOrDefault(host, List.of()).stream())
+                .map(ShardId::toString)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the shards that should move to balance the hosts and have been quiesced. */
+    private Future<Set<String>> balance(
+            CurrentClusterState state,
+            SortedMap<String, Collection<ShardId>> hosted,
+            List<PlacementMember> peers,
+            Set<String> rebalanceInProgress) {
         Optional<HomePlacement> placement = placementFor(hosted.keySet(), peers);
         if (placement.isEmpty()) {
-            balancing.onNoHosts(typeName);
+            balancing.suspend(typeName);
             return Futures.successful(Set.of());
         }
         ShardLayout layout = new ShardLayout(

@@ -33,6 +33,7 @@ import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$State;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$StateInitialized$;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$RebalanceWorker$ShardRegionTerminated;
 import org.apache.pekko.cluster.sharding.ShardRegion;
+import org.apache.pekko.cluster.sharding.internal.RememberEntitiesCoordinatorStore.AddShard;
 import org.apache.pekko.cluster.sharding.internal.RememberEntitiesProvider;
 import org.apache.pekko.event.MarkerLoggingAdapter;
 import org.apache.pekko.japi.pf.ReceiveBuilder;
@@ -56,6 +57,7 @@ import scala.runtime.BoxedUnit;
  *   <li>The shards of a leaving node move in groups according to its {@link DrainSchedule}. The shards of a lost node
  *       are reallocated without waiting for requests.
  *   <li>It looks up the regions of new members instead of waiting for their next registration attempt.
+ *   <li>It repeats a hand-off from a node without the store as soon as it times out.
  * </ul>
  *
  * <p>As in Pekko, a shard's home is published only after its write has succeeded. Queries are answered from
@@ -63,6 +65,7 @@ import scala.runtime.BoxedUnit;
  */
 final class CoordinatorActor extends DDataShardCoordinator {
     private static final Duration NOTIFY_RETRY_INTERVAL = Duration.ofMillis(100);
+    private static final String REMEMBERED_SHARDS_CHILD = "RememberEntitiesStore";
 
     private final ConsistentHashAllocation allocation;
     private final ActorRef ignoreRef =
@@ -114,12 +117,18 @@ final class CoordinatorActor extends DDataShardCoordinator {
     public void activate() {
         super.activate();
         cluster().subscribe(self(), ClusterEvent.initialStateAsEvents(), ClusterEvent.MemberUp.class);
+        // The previous coordinator may have allocated shards while it could not store them.
+        Option<ActorRef> list = context().child(REMEMBERED_SHARDS_CHILD);
+        if (list.isDefined()) {
+            asJava(state().shards()).keySet().forEach(shard -> list.get().tell(new AddShard(shard), ignoreRef));
+        }
     }
 
     @Override
     public PartialFunction<Object, BoxedUnit> active() {
         return ReceiveBuilder.create()
                 .match(Product.class, this::isRebalanceTickDuringDrain, tick -> {})
+                .match(Product.class, this::isEvacuationTimeout, done -> repeatHandOff((String) done.productElement(0)))
                 .match(ClusterEvent.MemberUp.class, up -> identifyRegion(up.member()))
                 .match(ActorIdentity.class, found -> found.getActorRef().ifPresent(this::registerRegion))
                 .matchEquals(DrainNextGroup.INSTANCE, next -> drainNextGroups())
@@ -138,6 +147,27 @@ final class CoordinatorActor extends DDataShardCoordinator {
     private boolean isRebalanceTickDuringDrain(Product message) {
         return gracefulShutdownInProgress().nonEmpty()
                 && message.productPrefix().equals("RebalanceTick");
+    }
+
+    /** Matches Pekko's private {@code RebalanceDone(shard, ok)} by name. */
+    private boolean isEvacuationTimeout(Product message) {
+        if (!message.productPrefix().equals("RebalanceDone") || (Boolean) message.productElement(1)) {
+            return false;
+        }
+        Option<ActorRef> region = state().shards().get((String) message.productElement(0));
+        return region.isDefined() && allocation.shouldEvacuate(region.get(), eligibleRegions(state()));
+    }
+
+    /**
+     * A shard that fails to load its remembered entities stops without confirming the hand-off. Pekko would publish
+     * its old home, which would start it again, so that every later hand-off would fail in the same way.
+     */
+    private void repeatHandOff(String shard) {
+        var waitingRegions = rebalanceInProgress();
+        rebalanceWorkers_$eq(rebalanceWorkers().excl(sender()).toSet());
+        rebalanceInProgress_$eq(scala.collection.immutable.Map.from(waitingRegions.removed(shard)));
+        continueRebalance(asScala(List.of(shard)).toSet());
+        rebalanceInProgress_$eq(waitingRegions);
     }
 
     private void identifyRegion(Member member) {

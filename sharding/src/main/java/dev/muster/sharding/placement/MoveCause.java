@@ -7,5 +7,7 @@ enum MoveCause {
     /** The shards in use are skewed. */
     USAGE,
     /** A host is overloaded. This includes the shard that it receives in exchange. */
-    LOAD
+    LOAD,
+    /** A host has lost the store, and another one reaches it. */
+    STORE
 }

@@ -135,7 +135,7 @@ public record PlacementPolicy(int shards, int maxConcurrentMoves) {
         return addresses.containsAll(registeredAddresses) && peers.stream().allMatch(PlacementPolicy::isEligible);
     }
 
-    private static boolean isEligible(PlacementMember peer) {
+    static boolean isEligible(PlacementMember peer) {
         return switch (peer.eligibility()) {
             case ELIGIBLE, OUTDATED -> true;
             case JOINING_OR_LEAVING, UNREACHABLE -> false;

@@ -97,8 +97,8 @@ public final class ShardBalancing {
         return type == null ? MoveCause.QUOTA : type.rebalancer.moveCause();
     }
 
-    /** Excludes a type that has no eligible host from load balancing, so that it does not hold up the others. */
-    synchronized void onNoHosts(String typeName) {
+    /** Excludes a type whose shards cannot move from load balancing, so that it does not hold up the others. */
+    synchronized void suspend(String typeName) {
         CoordinatedType type = types.get(typeName);
         if (type != null) {
             type.layout = null;

@@ -31,6 +31,9 @@ public final class MessageRoles {
     /** The role of a member that reports the load of its shards to the coordinator. */
     public static final String LOAD_REPORTS = MembershipView.INTERNAL_ROLE_PREFIX + "load-reports";
 
+    /** The role of a member that accepts reports on which hosts reach the store. */
+    public static final String STORE_REPORTS = MembershipView.INTERNAL_ROLE_PREFIX + "store-reports";
+
     private MessageRoles() {}
 
     /**

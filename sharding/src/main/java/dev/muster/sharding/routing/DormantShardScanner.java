@@ -1,10 +1,12 @@
 package dev.muster.sharding.routing;
 
 import dev.muster.sharding.delivery.WakeupScheduleActor;
+import dev.muster.sharding.placement.StoreAccess;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.pekko.actor.AbstractActorWithTimers;
@@ -22,7 +24,7 @@ import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotResult;
  * <p>A shard's owner actor starts only when one of its entities receives a request or the coordinator moves the shard.
  * Until then, as after a full cluster restart, its reminders and outbox messages would not be processed. The host with
  * the lowest address therefore checks the shards without an owner actor every 20 seconds, and whenever the set of
- * regions changes.
+ * regions changes. Hosts that have lost the store are passed over.
  */
 final class DormantShardScanner extends AbstractActorWithTimers {
     private static final Duration TICK_INTERVAL = Duration.ofSeconds(2);
@@ -88,8 +90,9 @@ final class DormantShardScanner extends AbstractActorWithTimers {
     @SuppressWarnings("FutureReturnValueIgnored") // the outcome is sent to this actor
     private void advanceScan(Set<Address> regionAddresses) {
         long nowNanos = System.nanoTime();
-        if (!regionAddresses.contains(self)
-                || !self.equals(Collections.min(regionAddresses, Member.addressOrdering()))) {
+        List<Address> candidates = StoreAccess.of(getContext().getSystem())
+                .retainHostsWithStore(region.typeContext().typeName(), regionAddresses);
+        if (!candidates.contains(self) || !self.equals(Collections.min(candidates, Member.addressOrdering()))) {
             return;
         }
         if (!regionAddresses.equals(lastRegionAddresses) || nowNanos - lastScanNanos >= SCAN_INTERVAL_NANOS) {

@@ -9,6 +9,7 @@ import dev.muster.sharding.delivery.DeliveryRecord;
 import dev.muster.sharding.delivery.DeliveryRecordCodec;
 import dev.muster.sharding.delivery.WakeupEntries;
 import dev.muster.sharding.entity.RememberedEntities;
+import dev.muster.sharding.placement.StoreAccessReport;
 import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.WireFields;
 import dev.muster.sharding.storage.StoredDeliveryState;
@@ -73,6 +74,8 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             return "B";
         } else if (message instanceof StreamCredit) {
             return "C";
+        } else if (message instanceof StoreAccessReport) {
+            return "SA";
         } else if (message instanceof ControlMessage control) {
             return ControlMessageCodec.manifest(control);
         }
@@ -104,6 +107,8 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             StreamFrameCodec.write(batch, out);
         } else if (message instanceof StreamCredit credit) {
             StreamFrameCodec.write(credit, out);
+        } else if (message instanceof StoreAccessReport report) {
+            WireFields.write(report.blockedTypes(), out);
         } else if (message instanceof ControlMessage control) {
             ControlMessageCodec.write(control, out);
         } else {
@@ -166,6 +171,7 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             case "W" -> WakeupEntries.read(in);
             case "B" -> StreamFrameCodec.readBatch(in);
             case "C" -> StreamFrameCodec.readCredit(in);
+            case "SA" -> new StoreAccessReport(WireFields.readNames(in));
             default -> ControlMessageCodec.read(in, manifest);
         };
     }

@@ -23,6 +23,7 @@ import dev.muster.sharding.delivery.WakeupSchedule;
 import dev.muster.sharding.entity.RememberedEntities;
 import dev.muster.sharding.placement.LoadReport;
 import dev.muster.sharding.placement.ShardId;
+import dev.muster.sharding.placement.StoreAccessReport;
 import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.IdempotencyKey;
@@ -108,6 +109,7 @@ class EnvelopeSerializerTest {
                 new PrepareHandOff("Counter", List.of(1, 2, 255), 9),
                 new HandOffPrepared("Counter", List.of(), 9),
                 new HandOffWithdrawn("Counter", List.of(3), 9),
+                new StoreAccessReport(List.of("Counter", "Cart")),
                 new ControlMessage.QueryLoad("Counter"),
                 new ControlMessage.LoadReported(
                         "Counter",
