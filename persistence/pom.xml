@@ -9,7 +9,7 @@
 
   <artifactId>muster-persistence</artifactId>
   <name>Muster Persistence</name>
-  <description>Fenced journals, snapshot and state stores on SQLite and Cassandra for Pekko Persistence.</description>
+  <description>Fenced journals, snapshot and state stores on SQLite, PostgreSQL and Cassandra for Pekko Persistence.</description>
 
   <properties>
     <muster.module>dev.muster.persistence</muster.module>

@@ -17,6 +17,7 @@ record MarkdownPage(String text) {
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^[ >]*(`{3,})(\\w*)[^\n]*\n(.*?)^[ >]*\\1 *$");
     private static final Pattern CODE_SPAN = Pattern.compile("(`+)([^`]+)\\1");
     private static final Pattern TABLE = Pattern.compile("(?m)^(\\|.*)\n\\|[-:| ]+\n((?:\\|.*\n)+)");
+    private static final Pattern TABLE_ROW = Pattern.compile("[ >]*\\|.*");
     private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+?) *$");
     private static final Pattern HTML_ANCHOR = Pattern.compile("<a +(?:id|name)=\"([^\"]+)\"");
 
@@ -69,6 +70,22 @@ record MarkdownPage(String text) {
                         table.group(2).lines().map(MarkdownPage::cells).toList()))
                 .filter(table -> table.header().get(0).startsWith(prefix))
                 .toList();
+    }
+
+    /** Returns the line numbers of the table rows, including delimiter rows, that differ in width from their header. */
+    List<Integer> unevenTableRows() {
+        List<String> lines = prose().lines().toList();
+        List<Integer> uneven = new ArrayList<>();
+        int headerIndex = 0;
+        for (int index = 0; index < lines.size(); index++) {
+            String line = lines.get(index);
+            if (!TABLE_ROW.matcher(line).matches()) {
+                headerIndex = index + 1;
+            } else if (cells(line).size() != cells(lines.get(headerIndex)).size()) {
+                uneven.add(index + 1);
+            }
+        }
+        return uneven;
     }
 
     List<Link> links() {

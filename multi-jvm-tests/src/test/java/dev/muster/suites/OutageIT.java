@@ -104,27 +104,26 @@ class OutageIT {
             report(cluster, "a pause of 30 s", seconds);
         }
 
+        /** The nodes share a lock file, which proves both exits, so even one survivor of three continues. */
         @Test
         void measures_recovery_from_two_simultaneous_crashes(Cluster cluster) {
             begin(cluster);
             List<ClusterNode> killed = cluster.nodes("n1", "n2");
             killed.forEach(ClusterNode::kill);
-            boolean isMajorityLeft = cluster.nodes().size() > 4;
+            boolean hasSurvivor = cluster.nodes().size() > killed.size();
             double seconds;
-            if (isMajorityLeft) {
+            if (hasSurvivor) {
                 seconds = untilServed(cluster, killed);
             } else {
-                List<ClusterNode> left = new ArrayList<>(cluster.nodes());
-                left.removeAll(killed);
                 long sinceNanos = System.nanoTime();
                 killed.stream()
                         .map(node -> CompletableFuture.runAsync(node::restart))
                         .toList()
                         .forEach(CompletableFuture::join);
-                untilServed(cluster, left);
+                untilServed(cluster, List.of());
                 seconds = secondsSince(sinceNanos);
             }
-            report(cluster, "two at once" + (isMajorityLeft ? "" : ", both started again"), seconds);
+            report(cluster, "two at once" + (hasSurvivor ? "" : ", both started again"), seconds);
         }
 
         /** Simulates the loss of unsynced data by deleting SQLite's write-ahead log. */
