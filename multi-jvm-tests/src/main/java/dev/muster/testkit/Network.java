@@ -69,6 +69,20 @@ public final class Network {
     }
 
     /**
+     * Puts a rejecting firewall between two sides, in both directions. New connections are refused as if the process on
+     * the other side had exited, and existing ones are reset when they are next used. Nodes on neither side still reach
+     * both. Requires {@code FaultKind.REJECT}, which only network namespaces and nftables support.
+     */
+    public FaultInForce reject(Collection<ClusterNode> left, Collection<ClusterNode> right) {
+        return begin(new Effect.Reject(namesOf(left), namesOf(right)));
+    }
+
+    /** Like {@link #reject(Collection, Collection)}, between {@code node} and all other nodes. */
+    public FaultInForce reject(ClusterNode node) {
+        return begin(new Effect.Reject(List.of(node.name()), otherNodeNames(node)));
+    }
+
+    /**
      * Drops all traffic from {@code from} to {@code to}, leaving the opposite direction intact. Requires
      * {@code FaultKind.CUT}.
      */

@@ -53,7 +53,8 @@ public final class FilterNetwork implements FaultyNetwork {
             FaultKind.REORDERING,
             FaultKind.DELAY,
             FaultKind.BANDWIDTH,
-            FaultKind.RESET);
+            FaultKind.RESET,
+            FaultKind.REJECT);
 
     private final NodeCalls calls;
     private final IntSupplier ports;
@@ -133,8 +134,9 @@ public final class FilterNetwork implements FaultyNetwork {
     @Override
     public synchronized void set(Direction direction, LinkState state) {
         requireAttached(direction);
-        if (!state.faults().equals(LinkFaults.NONE)) {
-            throw new UnsupportedOperationException("mode FILTER supports only cuts, because " + UNSUPPORTED_REASON);
+        if (state.isRejecting() || !state.faults().equals(LinkFaults.NONE)) {
+            throw new UnsupportedOperationException(
+                    "mode FILTER supports only silent cuts, because " + UNSUPPORTED_REASON);
         }
         boolean hasChanged = state.isCut() ? cuts.add(direction) : cuts.remove(direction);
         if (hasChanged) {

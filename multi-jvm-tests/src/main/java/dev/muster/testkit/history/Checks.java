@@ -37,6 +37,7 @@ public final class Checks {
         if (expected.registers() == Consistency.LINEARIZABLE) {
             verdicts.add(registers(transcript, expected.maxStates()));
         }
+        verdicts.add(exclusiveLocks(transcript));
         return new Report(verdicts);
     }
 
@@ -46,6 +47,14 @@ public final class Checks {
      */
     public static Verdict singleInstance(Transcript transcript) {
         return checkIfComplete(transcript, "single instance", () -> SingleInstanceChecker.check(transcript));
+    }
+
+    /**
+     * Checks that no two holders of a lock overlap, whatever their fencing tokens. A grant counts as held from its first
+     * to its last {@link Event.LockHeld} observation, so an overlap outside those times is not detected.
+     */
+    public static Verdict exclusiveLocks(Transcript transcript) {
+        return checkIfComplete(transcript, LockOverlapChecker.CHECK_NAME, () -> LockOverlapChecker.check(transcript));
     }
 
     /**
@@ -69,7 +78,8 @@ public final class Checks {
 
     /**
      * Checks that every counter read returns a possible sum of the additions. This corresponds to Jepsen's
-     * {@code counter} and Maelstrom's {@code pn-counter}.
+     * {@code counter} and Maelstrom's {@code pn-counter}. If a counter only grows, the evidence for a read that is too
+     * low distinguishes a stale read from a lost write.
      */
     public static Verdict counterRange(Transcript transcript, Consistency consistency) {
         return checkIfComplete(transcript, "counter range", () -> CounterRangeChecker.check(transcript, consistency));

@@ -13,6 +13,10 @@ import java.util.List;
  * determines what a read must see. We depart from them in two ways: deltas may be negative under every consistency
  * model, and the value is checked against the set of possible sums and not only their range, within the limits of
  * {@link SubsetSums}.
+ *
+ * <p>If a counter only grows, a read below the range has missed an acknowledged addition. As in
+ * {@link LostWriteChecker}, the read is <em>stale</em> if a read that ends after it started includes all acknowledged
+ * additions again; otherwise the addition is <em>lost</em>.
  */
 final class CounterRangeChecker {
     private static final String CHECK_NAME = "counter range";
@@ -47,18 +51,19 @@ final class CounterRangeChecker {
         List<RecordedCall> successfulReads = calls.stream()
                 .filter(call -> call.operation() instanceof Operation.CounterRead && call.isOk())
                 .toList();
-        successfulReads.forEach(read -> checkRead(read, adds));
+        List<RecordedCall> currentReads = successfulReads.stream()
+                .filter(read -> valueOf(read) >= certainSum(read, adds))
+                .toList();
+        successfulReads.forEach(read -> checkRead(read, adds, currentReads));
         requireSettledRead(adds, successfulReads);
     }
 
-    private void checkRead(RecordedCall read, List<RecordedCall> adds) {
+    private void checkRead(RecordedCall read, List<RecordedCall> adds, List<RecordedCall> currentReads) {
         readCount++;
-        long certain = 0;
+        long certain = certainSum(read, adds);
         List<Long> possible = new ArrayList<>();
         for (RecordedCall add : adds) {
-            if (consistency.mustSee(add, read, settledNanos)) {
-                certain += deltaOf(add);
-            } else if (add.invokedNanos() <= read.endedNanos()) {
+            if (!consistency.mustSee(add, read, settledNanos) && add.invokedNanos() <= read.endedNanos()) {
                 possible.add(deltaOf(add));
             }
         }
@@ -68,11 +73,26 @@ final class CounterRangeChecker {
                 + possible.stream().mapToLong(delta -> Math.max(delta, 0)).sum();
         long value = valueOf(read);
         if (value < min || value > max) {
-            findings.addViolation("out of range: " + read + ", but " + certain + " is certain, and with the "
+            boolean hasMissedAdd = value >= 0 && value < min && adds.stream().allMatch(add -> deltaOf(add) >= 0);
+            String label = hasMissedAdd ? labelMiss(read, certain, currentReads) : "";
+            findings.addViolation(label + "out of range: " + read + ", but " + certain + " is certain, and with the "
                     + possible.size() + " adds that it may have seen, " + min + " to " + max + " are possible");
         } else {
             checkSubsetSum(read, certain, possible);
         }
+    }
+
+    private long certainSum(RecordedCall read, List<RecordedCall> adds) {
+        return adds.stream()
+                .filter(add -> consistency.mustSee(add, read, settledNanos))
+                .mapToLong(CounterRangeChecker::deltaOf)
+                .sum();
+    }
+
+    private static String labelMiss(RecordedCall read, long certain, List<RecordedCall> currentReads) {
+        boolean isSeenAgain =
+                currentReads.stream().anyMatch(other -> !other.precedes(read) && valueOf(other) >= certain);
+        return isSeenAgain ? "stale: " : "lost: ";
     }
 
     private void checkSubsetSum(RecordedCall read, long certain, List<Long> possible) {

@@ -103,6 +103,26 @@ public sealed interface Event extends Serializable {
         }
     }
 
+    /**
+     * A node held an exclusive lock or a leadership at some instant between two times. Read the clock before and after
+     * a call of {@code isHeld} that returns true, so that a pause of the thread cannot produce a false overlap.
+     *
+     * @param fromNanos the time before the call
+     * @param atNanos the time after the call, not before {@code fromNanos}
+     * @param token the fencing token, which distinguishes the grants to one node
+     */
+    record LockHeld(long fromNanos, long atNanos, String node, String lock, long token) implements Observation {
+        /** Creates the event. Each name must have 1 to 1,024 characters. */
+        public LockHeld {
+            HistoryLimits.requireName("node", node);
+            HistoryLimits.requireName("lock", lock);
+            if (atNanos < fromNanos) {
+                throw new IllegalArgumentException(
+                        "atNanos must be at least fromNanos " + fromNanos + ", was " + atNanos);
+            }
+        }
+    }
+
     /** The replicas converged: from this time on, every replica has all updates that completed before it. */
     record Settled(long atNanos) implements Observation {}
 }

@@ -47,8 +47,8 @@ public record Transcript(List<Event> events, Extent extent) {
 
     /**
      * Returns the part of this transcript that concerns the selected objects. The filter is applied to the key of
-     * operations, the entity of activations and side effects, and the receiver of deliveries. Node ends and convergence
-     * markers are always kept.
+     * operations, the entity of activations and side effects, the receiver of deliveries, and the name of locks. Node
+     * ends and convergence markers are always kept.
      */
     public Transcript only(Predicate<String> keyFilter) {
         Set<Long> numbers = new HashSet<>();
@@ -150,6 +150,9 @@ public record Transcript(List<Event> events, Extent extent) {
         }
         if (event instanceof Event.Delivered delivered) {
             return keyFilter.test(delivered.receiver());
+        }
+        if (event instanceof Event.LockHeld held) {
+            return keyFilter.test(held.lock());
         }
         if (event instanceof Event.NodeEnded || event instanceof Event.Settled) {
             return true;

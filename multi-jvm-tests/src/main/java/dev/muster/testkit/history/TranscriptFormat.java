@@ -112,6 +112,9 @@ final class TranscriptFormat {
             tokens.addAll(List.of(effect.incarnation(), acceptance));
         } else if (event instanceof Event.Delivered at) {
             tokens.addAll(List.of("delivered", at.receiver(), at.sender(), Long.toString(at.sequence())));
+        } else if (event instanceof Event.LockHeld held) {
+            tokens.addAll(List.of("lock-held", Long.toString(held.fromNanos()), held.node()));
+            tokens.addAll(List.of(held.lock(), Long.toString(held.token())));
         } else if (event instanceof Event.Settled) {
             tokens.add("settled");
         } else {
@@ -153,6 +156,9 @@ final class TranscriptFormat {
                         tokens.nextToken(),
                         parseAcceptance(tokens.nextToken()));
             case "delivered" -> new Event.Delivered(atNanos, tokens.nextToken(), tokens.nextToken(), tokens.nextLong());
+            case "lock-held" ->
+                new Event.LockHeld(
+                        tokens.nextLong(), atNanos, tokens.nextToken(), tokens.nextToken(), tokens.nextLong());
             case "settled" -> new Event.Settled(atNanos);
             default -> throw new IllegalArgumentException("the kind of an event must be a known one, was " + kind);
         };

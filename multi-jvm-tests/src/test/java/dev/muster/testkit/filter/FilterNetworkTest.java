@@ -117,6 +117,15 @@ class FilterNetworkTest {
     }
 
     @Test
+    void a_rejecting_firewall_is_unsupported() {
+        String reason = network.cannot(FaultKind.REJECT).orElseThrow();
+
+        assertThatThrownBy(() -> network.set(THERE, new LinkState(LinkState.Passage.REJECT, LinkFaults.NONE)))
+                .isInstanceOf(UnsupportedOperationException.class)
+                .hasMessageContaining(reason);
+    }
+
+    @Test
     void a_failed_update_of_a_node_is_retried_when_the_cut_is_set_again() {
         List<String> reached = new ArrayList<>();
         AtomicInteger failures = new AtomicInteger(1);

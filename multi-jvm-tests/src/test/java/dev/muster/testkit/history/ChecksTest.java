@@ -28,7 +28,8 @@ class ChecksTest {
                         order per sender: valid (1 pairs)
                         counter range: valid (1 reads)
                         set: valid (1 elements)
-                        register: valid (1 objects)""");
+                        register: valid (1 objects)
+                        exclusive locks: valid (0 grants)""");
     }
 
     @Test
@@ -71,7 +72,8 @@ class ChecksTest {
                         order per sender: valid (0 pairs)
                         counter range: unknown, no read of counter k, so its updates cannot be verified
                         set: unknown, no read of set s, so its updates cannot be verified
-                        register: unknown, no read of register r, so its updates cannot be verified""");
+                        register: unknown, no read of register r, so its updates cannot be verified
+                        exclusive locks: valid (0 grants)""");
         assertUnknown(Checks.linearizable(history.transcript(), 100)).contains("no read of register r");
     }
 

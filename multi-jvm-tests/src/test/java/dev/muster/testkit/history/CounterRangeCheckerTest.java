@@ -112,6 +112,20 @@ class CounterRangeCheckerTest {
     }
 
     @Test
+    void a_read_that_misses_an_add_is_stale_if_a_later_read_includes_it() {
+        history.add(1, 2, "a", 1).count(3, 4, "b", 0).count(5, 6, "a", 1);
+
+        assertViolated(verdict(LINEARIZABLE)).contains("stale: ").doesNotContain("lost: ");
+    }
+
+    @Test
+    void an_add_that_stays_missing_is_lost_although_the_counter_grows() {
+        history.add(1, 2, "a", 1).count(3, 4, "b", 0).add(5, 6, "a", 1).count(7, 8, "b", 1);
+
+        assertViolated(verdict(LINEARIZABLE)).contains("lost: ").doesNotContain("stale: ");
+    }
+
+    @Test
     void a_session_sees_its_own_adds_at_once() {
         history.add(1, 2, "a", 1).count(3, 4, "a", 0);
 

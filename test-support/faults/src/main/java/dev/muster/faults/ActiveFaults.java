@@ -147,15 +147,17 @@ public final class ActiveFaults {
 
     private LinkState state(Direction direction, LinkFaults all) {
         LinkFaults faults = all;
-        boolean isCut = false;
+        LinkState.Passage passage = LinkState.Passage.OPEN;
         for (Handle handle : active) {
-            isCut |= handle.cut.contains(direction);
+            if (passage != LinkState.Passage.REJECT && handle.cut.contains(direction)) {
+                passage = handle.effect instanceof Effect.Reject ? LinkState.Passage.REJECT : LinkState.Passage.CUT;
+            }
             if (handle.effect instanceof Effect.OnLinks onLinks
                     && onLinks.links().explicitlyIncludes(direction)) {
                 faults = onLinks.on(faults);
             }
         }
-        return new LinkState(isCut ? LinkState.Passage.CUT : LinkState.Passage.OPEN, faults);
+        return new LinkState(passage, faults);
     }
 
     /** Returns the current state of every direction between the named nodes. */

@@ -200,6 +200,38 @@ public sealed interface Effect {
         }
     }
 
+    /**
+     * Puts a rejecting firewall between every node on the left and every node on the right; see
+     * {@link LinkState.Passage#REJECT}. It takes precedence over a silent cut of the same link.
+     */
+    record Reject(List<String> left, List<String> right) implements Cutting {
+        /**
+         * Copies and validates the sides.
+         *
+         * @throws IllegalArgumentException if the firewall would cut no link
+         */
+        public Reject {
+            left = List.copyOf(left);
+            right = List.copyOf(right);
+            requireNonEmptyCut("rejecting firewall", Directions.bothWays(left, right));
+        }
+
+        @Override
+        public FaultKind kind() {
+            return FaultKind.REJECT;
+        }
+
+        @Override
+        public SortedSet<Direction> directions(RandomGenerator random) {
+            return Directions.bothWays(left, right);
+        }
+
+        @Override
+        public String toString() {
+            return "reject " + FaultLineFormat.formatSides(left, right);
+        }
+    }
+
     /** Partitions two sides from each other, except for the node {@code via}, which stays connected to both. */
     record Bridge(List<String> left, String via, List<String> right) implements Cutting {
         /**

@@ -18,6 +18,8 @@ final class EffectNodeNames {
             return namesIn(oneWay.links());
         } else if (effect instanceof Effect.Partition partition) {
             return distinctNames(partition.left(), partition.right());
+        } else if (effect instanceof Effect.Reject reject) {
+            return distinctNames(reject.left(), reject.right());
         } else if (effect instanceof Effect.Bridge bridge) {
             return distinctNames(bridge.left(), List.of(bridge.via()), bridge.right());
         } else if (effect instanceof Effect.Ring ring) {

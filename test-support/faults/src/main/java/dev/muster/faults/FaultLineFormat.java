@@ -99,6 +99,10 @@ final class FaultLineFormat {
                 List<List<String>> sides = readSides(2);
                 yield new Effect.Partition(sides.get(0), sides.get(1));
             }
+            case REJECT -> {
+                List<List<String>> sides = readSides(2);
+                yield new Effect.Reject(sides.get(0), sides.get(1));
+            }
             case BRIDGE -> {
                 List<List<String>> sides = readSides(3);
                 yield new Effect.Bridge(sides.get(0), requireSingleName(sides.get(1)), sides.get(2));

@@ -18,6 +18,7 @@ import java.util.Set;
  * 20s slow n2 slice=10ms gap=200ms..2s cost=0.1ms inbox=1024 order=by-time 1m
  * 30s cut n1,n2&gt;n3 10s
  * 30s partition n1,n2|n3,n4 10s
+ * 30s reject n1,n2|n3,n4 10s
  * 30s bridge n1|n2|n3,n4 10s
  * 30s ring n1,n2,n3,n4 10s
  * 30s partial n1,n2|n3,n4 share=0.5 10s
@@ -83,9 +84,12 @@ public record FaultPlan(List<Fault> faults) {
         return new FaultPlan(faults);
     }
 
-    /** Generates a random plan from all kinds of fault; see {@link #random(long, List, long, Set)}. */
+    /**
+     * Generates a random plan from all kinds of fault except {@link FaultKind#REJECT}. This set is fixed, so that a seed
+     * gives the same plan in every release. To choose the kinds, use {@link #random(long, List, long, Set)}.
+     */
     public static FaultPlan random(long seed, List<String> names, long durationNanos) {
-        return random(seed, names, durationNanos, EnumSet.allOf(FaultKind.class));
+        return random(seed, names, durationNanos, EnumSet.range(FaultKind.CRASH, FaultKind.DISK_FULL));
     }
 
     /**

@@ -3,14 +3,14 @@ package dev.muster.faults;
 /**
  * The complete state of one direction between two nodes.
  *
- * @param passage whether the direction is open or cut
+ * @param passage whether the direction is open, cut or rejecting
  * @param faults the faults that affect traffic while it is open
  */
 public record LinkState(Passage passage, LinkFaults faults) {
     /** An open direction without faults. */
     public static final LinkState CLEAR = new LinkState(Passage.OPEN, LinkFaults.NONE);
 
-    /** Whether a direction is open or cut. */
+    /** Whether a direction is open, cut or rejecting. */
     public enum Passage {
         /** Traffic passes, subject to the {@link LinkFaults}. */
         OPEN,
@@ -23,7 +23,13 @@ public record LinkState(Passage passage, LinkFaults faults) {
          * not in the cut direction. There, the connection attempt hangs or, in the modes {@code PROXY} and
          * {@code FILTER}, yields a connection that delivers nothing.
          */
-        CUT
+        CUT,
+        /**
+         * No data is delivered, and each TCP segment is answered with a reset. A connection attempt is refused as if no
+         * process were listening, and an end of an existing connection is reset when it next sends. Other packets are
+         * dropped silently. Set both directions, as {@link Effect.Reject} does.
+         */
+        REJECT
     }
 
     /** Returns a copy that is cut and has the same faults. */
@@ -31,8 +37,13 @@ public record LinkState(Passage passage, LinkFaults faults) {
         return new LinkState(Passage.CUT, faults);
     }
 
-    /** Returns whether the direction is cut. */
+    /** Returns whether the direction delivers no data, either silently or by rejecting it. */
     public boolean isCut() {
-        return passage == Passage.CUT;
+        return passage != Passage.OPEN;
+    }
+
+    /** Returns whether the direction answers TCP segments with resets. */
+    public boolean isRejecting() {
+        return passage == Passage.REJECT;
     }
 }

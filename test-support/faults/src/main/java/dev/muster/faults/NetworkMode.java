@@ -14,12 +14,12 @@ public enum NetworkMode {
     NFTABLES,
     /**
      * Each node has its own loopback address, on which a TCP proxy in this JVM listens. Does not support loss,
-     * duplication, replay or reordering. Requires no privileges.
+     * duplication, replay, reordering or a rejecting firewall. Requires no privileges.
      */
     PROXY,
     /**
-     * Each node drops its own outgoing and incoming messages. Supports only cuts, but has no requirements and is the
-     * fastest mode.
+     * Each node drops its own outgoing and incoming messages. Supports only silent cuts, but has no requirements and is
+     * the fastest mode.
      */
     FILTER
 }

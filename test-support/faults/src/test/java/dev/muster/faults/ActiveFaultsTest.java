@@ -151,6 +151,18 @@ class ActiveFaultsTest {
     }
 
     @Test
+    void a_rejection_overrides_silent_cuts_until_it_ends() {
+        begin("cut n1>n2");
+        ActiveFaults.Handle firewall = begin("reject n1|n2");
+        begin("cut n2>n1");
+        assertThat(List.of(active.state(THERE), active.state(BACK))).allMatch(LinkState::isRejecting);
+
+        active.end(firewall);
+
+        assertThat(List.of(active.state(THERE), active.state(BACK))).containsOnly(LinkState.CLEAR.cut());
+    }
+
+    @Test
     void changes_add_up_to_the_states_and_all_links_clear_when_faults_end_in_any_order() {
         for (int seed = 0; seed < 300; seed++) {
             SplittableRandom random = new SplittableRandom(seed);

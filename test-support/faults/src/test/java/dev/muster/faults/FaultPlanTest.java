@@ -28,6 +28,7 @@ class FaultPlanTest {
             20s slow n2 slice=10ms gap=200ms..2s cost=100us inbox=1024 order=by-time 60s
             30s cut n1,n2>n3 10s
             30s partition n1,n2|n3,n4 10s
+            30s reject n1,n2|n3,n4 10s
             30s bridge n1|n2|n3,n4 10s
             30s ring n1,n2,n3,n4 10s
             30s partial n1,n2|n3,n4 share=0.5 10s
@@ -208,7 +209,7 @@ class FaultPlanTest {
         }
 
         assertThat(plans).hasSizeGreaterThan(970);
-        assertThat(seen).isEqualTo(EnumSet.allOf(FaultKind.class));
+        assertThat(seen).isEqualTo(EnumSet.range(FaultKind.CRASH, FaultKind.DISK_FULL));
     }
 
     @ParameterizedTest
@@ -236,6 +237,23 @@ class FaultPlanTest {
         }
 
         assertThat(hash).isEqualTo(-1211078336162304129L);
+    }
+
+    @Test
+    void requesting_rejections_adds_them_to_the_default_plan_of_a_seed() {
+        int plansWithRejections = 0;
+        for (int seed = 0; seed < 100; seed++) {
+            List<Fault> faults =
+                    new ArrayList<>(FaultPlan.random(seed, NAMES, 60 * SECOND, EnumSet.allOf(FaultKind.class))
+                            .faults());
+            if (faults.removeIf(fault -> fault.effect() instanceof Effect.Reject)) {
+                plansWithRejections++;
+            }
+
+            assertThat(new FaultPlan(faults)).isEqualTo(FaultPlan.random(seed, NAMES, 60 * SECOND));
+        }
+
+        assertThat(plansWithRejections).isPositive();
     }
 
     @Test

@@ -61,9 +61,22 @@ final class NftClient {
 
     /** Returns the reason why the kernel cannot duplicate packets, phrased to follow "because", or empty if it can. */
     Optional<String> duplicationUnsupportedReason() throws IOException {
+        return dryRunRule("output dup to 127.64.0.1 device \"lo\"");
+    }
+
+    /** Returns the reason why the kernel cannot answer packets with TCP resets, or empty if it can. */
+    Optional<String> rejectionUnsupportedReason() {
+        try {
+            return dryRunRule("input ip protocol tcp reject with tcp reset");
+        } catch (IOException e) {
+            return Optional.of("nft could not be run: " + e.getMessage());
+        }
+    }
+
+    private Optional<String> dryRunRule(String chainAndRule) throws IOException {
         String table = "muster_probe";
-        return dryRun(new NftRuleBuilder(table, new AddressBlock(0)).createTableScript() + "add rule ip " + table
-                + " output dup to 127.64.0.1 device \"lo\"\n");
+        return dryRun(new NftRuleBuilder(table, new AddressBlock(0)).createTableScript() + "add rule ip " + table + " "
+                + chainAndRule + "\n");
     }
 
     /** Checks a script without applying it, and returns the error if it is rejected. */

@@ -14,7 +14,7 @@ import java.util.Optional;
  *
  * <pre>
  * output hook -&gt; map "leaving"  -&gt; chain leaving_1_2:  duplication
- * input hook  -&gt; map "arriving" -&gt; chain arriving_1_2: cut, or loss, bandwidth, corruption
+ * input hook  -&gt; map "arriving" -&gt; chain arriving_1_2: rejection, cut, or loss, bandwidth, corruption
  * </pre>
  *
  * <p>Packets are dropped in the input hook, because a drop in the output hook is reported to the sender, whose TCP then
@@ -115,6 +115,11 @@ record NftRuleBuilder(String table, AddressBlock block) {
             String duplicateAction = "dup to " + to.address() + " device \"lo\"";
             addCountedRule(
                     "leaving_", name, probabilityMatch(faults.duplication()), "doubled_", duplicateAction, lines);
+        }
+        if (state.isRejecting()) {
+            // The resets that the opposite direction's rule generates arrive through this chain.
+            lines.add("add rule ip " + table + " arriving_" + name + " tcp flags & rst == rst accept");
+            addCountedRule("arriving_", name, "ip protocol tcp", "rejected_", "reject with tcp reset", lines);
         }
         if (state.isCut()) {
             if (!isReverseCut) {

@@ -138,6 +138,7 @@ public final class NftablesNetwork implements FaultyNetwork {
             case REPLAY -> Optional.of(NftRuleBuilder.NO_REPLAY);
             case REORDERING -> Optional.of(NftRuleBuilder.NO_REORDERING);
             case DUPLICATION -> duplicationUnsupportedReason;
+            case REJECT -> nftClient.rejectionUnsupportedReason();
             case RESET -> ConnectionKiller.unavailableReason();
             default -> Optional.empty();
         };
@@ -171,6 +172,9 @@ public final class NftablesNetwork implements FaultyNetwork {
         Optional<String> reason = NftRuleBuilder.unsupportedReason(state.faults());
         if (reason.isEmpty() && state.faults().duplication() > 0) {
             reason = duplicationUnsupportedReason;
+        }
+        if (reason.isEmpty() && state.isRejecting()) {
+            reason = cannot(FaultKind.REJECT);
         }
         if (reason.isPresent()) {
             throw new UnsupportedOperationException(

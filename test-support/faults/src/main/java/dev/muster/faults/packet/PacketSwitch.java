@@ -131,8 +131,8 @@ public final class PacketSwitch {
         }
         link.countSent();
         TcpSegment segment = TcpSegment.parse(packet).orElse(null);
-        if (segment != null && flows.trackAndCheckReset(segment)) {
-            link.countDrop(PacketDropReason.RESET);
+        if (segment != null && (link.state().isRejecting() || flows.trackAndCheckReset(segment))) {
+            link.countDrop(link.state().isRejecting() ? PacketDropReason.REJECTED : PacketDropReason.RESET);
             List<PacketDelivery> deliveries = new ArrayList<>(tick(nowNanos));
             TcpFlow.resetReplyTo(segment).ifPresent(resetReply -> deliveries.add(new PacketDelivery(from, resetReply)));
             return deliveries;

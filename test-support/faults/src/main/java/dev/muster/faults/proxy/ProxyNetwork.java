@@ -53,7 +53,9 @@ public final class ProxyNetwork implements FaultyNetwork {
             FaultKind.REPLAY,
             "the proxy forwards TCP streams, which deliver each byte once",
             FaultKind.REORDERING,
-            "the proxy forwards TCP streams, which deliver bytes in order");
+            "the proxy forwards TCP streams, which deliver bytes in order",
+            FaultKind.REJECT,
+            "the proxy must accept a connection to identify its sender, so it cannot refuse one");
 
     private final LoopbackBlock block;
     private final ProxyRoutingTable routingTable;
@@ -143,6 +145,7 @@ public final class ProxyNetwork implements FaultyNetwork {
     public synchronized void set(Direction direction, LinkState state) {
         requireAttached(direction);
         requireSupported(state.faults());
+        rejectIfRequested(state.isRejecting(), FaultKind.REJECT);
         loop.callOnProxyThread(() -> {
             routingTable.setState(direction, state, System.nanoTime());
             return state;

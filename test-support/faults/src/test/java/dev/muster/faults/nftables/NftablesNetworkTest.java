@@ -6,13 +6,17 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.muster.faults.Attachment;
 import dev.muster.faults.Direction;
+import dev.muster.faults.FaultKind;
+import dev.muster.faults.LinkFaults;
 import dev.muster.faults.LinkState;
 import dev.muster.faults.NetworkMode;
 import dev.muster.faults.proxy.ProxyNetwork;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -143,6 +147,32 @@ class NftablesNetworkTest {
             awaitGone(table);
         } finally {
             process.destroyForcibly();
+        }
+    }
+
+    @Test
+    void a_rejecting_firewall_resets_and_refuses_connections_until_it_is_removed() throws Exception {
+        try (NftablesNetwork network = NftablesNetwork.open()) {
+            Optional<String> reason = network.cannot(FaultKind.REJECT);
+            assumeTrue(reason.isEmpty(), () -> reason.orElse(""));
+            InetAddress from = InetAddress.getByName(network.attach("n1").host());
+            InetAddress to = InetAddress.getByName(network.attach("n2").host());
+            List<Direction> link = List.of(new Direction("n1", "n2"), new Direction("n2", "n1"));
+            LinkState rejecting = new LinkState(LinkState.Passage.REJECT, LinkFaults.NONE);
+            try (ServerSocket server = new ServerSocket(0, 5, to);
+                    Socket existing = new Socket(to, server.getLocalPort(), from, 0)) {
+                existing.setSoTimeout(10_000);
+
+                link.forEach(direction -> network.set(direction, rejecting));
+                existing.getOutputStream().write(1);
+
+                assertThatThrownBy(() -> existing.getInputStream().read()).hasMessageContaining("reset");
+                assertThatThrownBy(() -> new Socket(to, server.getLocalPort(), from, 0).close())
+                        .isInstanceOf(ConnectException.class)
+                        .hasMessageContaining("refused");
+                link.forEach(direction -> network.set(direction, LinkState.CLEAR));
+                new Socket(to, server.getLocalPort(), from, 0).close();
+            }
         }
     }
 

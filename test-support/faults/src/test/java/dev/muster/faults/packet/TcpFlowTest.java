@@ -8,6 +8,7 @@ import static dev.muster.faults.packet.PacketFixtures.SYN;
 import static dev.muster.faults.packet.PacketFixtures.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.faults.LinkFaults;
 import dev.muster.faults.LinkState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -136,6 +137,27 @@ class TcpFlowTest {
         packets.receive(0, "b", tcp('b', 'a', 1, 5, ACK, 0));
 
         assertThat(segments(packets.reset("a", "b"))).containsExactly(reset('b', 'a', 1, 5), reset('a', 'b', 5, 1));
+    }
+
+    @Test
+    void a_rejecting_link_refuses_a_new_connection() {
+        PacketSwitch packets = PacketFixtures.open(1);
+        packets.setState(B_TO_A, new LinkState(LinkState.Passage.REJECT, LinkFaults.NONE));
+
+        List<PacketDelivery> arriving = packets.receive(0, "b", tcp('b', 'a', 500, 0, SYN, 0));
+
+        assertThat(segments(arriving)).containsExactly(reset('a', 'b', 0, 501));
+        assertThat(packets.stats(B_TO_A).dropped(PacketDropReason.REJECTED)).isEqualTo(1);
+    }
+
+    @Test
+    void a_rejecting_link_resets_an_existing_connection() {
+        PacketSwitch packets = openedConnection();
+        packets.setState(B_TO_A, new LinkState(LinkState.Passage.REJECT, LinkFaults.NONE));
+
+        List<PacketDelivery> arriving = packets.receive(0, "b", tcp('b', 'a', 501, 101, ACK, 7));
+
+        assertThat(segments(arriving)).containsExactly(reset('a', 'b', 101, 508));
     }
 
     @Test

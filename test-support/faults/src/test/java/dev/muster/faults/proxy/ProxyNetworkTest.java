@@ -339,6 +339,15 @@ class ProxyNetworkTest {
     }
 
     @Test
+    void a_rejecting_firewall_is_unsupported() {
+        String reason = nodes.network.cannot(FaultKind.REJECT).orElseThrow();
+
+        assertThatThrownBy(() -> nodes.network.set(THERE, new LinkState(LinkState.Passage.REJECT, LinkFaults.NONE)))
+                .isInstanceOf(UnsupportedOperationException.class)
+                .hasMessageContaining(reason);
+    }
+
+    @Test
     void closing_the_network_resets_connections_and_frees_ports() throws IOException {
         Connection connection = nodes.connect();
         Attachment at = nodes.n2;
