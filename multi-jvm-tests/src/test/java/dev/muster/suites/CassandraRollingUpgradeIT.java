@@ -26,7 +26,7 @@ class CassandraRollingUpgradeIT {
         OnCassandra.requireServer();
         OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
         FormerMuster.unpack(FormerMuster.OLDEST);
-        FormerMuster.unpack(FormerMuster.LATEST);
+        FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
     }
 
     @Test
@@ -50,15 +50,15 @@ class CassandraRollingUpgradeIT {
             nodes = 3,
             entities = Ledger.class,
             setup = Remembered.class,
-            release = FormerMuster.LATEST,
+            release = FormerMuster.WITH_WORKFLOWS,
             jvmFlags = {
                 OnCassandra.MAKE_TABLES,
                 "-Dmuster.persistence.cassandra.keyspace=latest_muster_rolls",
                 DowningFlags.LATE,
                 DowningFlags.PATIENT
             })
-    void the_latest_former_release_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
-        new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history, FormerMuster.LATEST);
+    void the_release_with_workflows_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
+        new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history, FormerMuster.WITH_WORKFLOWS);
     }
 
     /** Combines {@link Visits.Remembered} with Cassandra as the store. */

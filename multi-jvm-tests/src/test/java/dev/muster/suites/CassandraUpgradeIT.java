@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The current code opens keyspaces that former releases created, and serves beside nodes of
- * {@link FormerMuster#LATEST}. Only the former release may create tables, so these tests fail if the current code needs
+ * {@link FormerMuster#WITH_WORKFLOWS}. Only the former release may create tables, so these tests fail if the current code needs
  * a schema change.
  */
 @Tag("slow")
@@ -47,7 +47,7 @@ class CassandraUpgradeIT {
         OnCassandra.requireServer();
         OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
         FormerMuster.unpack(FormerMuster.OLDEST);
-        FormerMuster.unpack(FormerMuster.LATEST);
+        FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
         Views.clear("cassandra_rolled", "cassandra_killed");
         Files.deleteIfExists(KEYSPACE_CREATED);
         // A rerun must not find the data of the failed attempt.
@@ -80,9 +80,9 @@ class CassandraUpgradeIT {
             nodes = 1,
             entities = Ledger.class,
             setup = Ledgers.class,
-            release = FormerMuster.LATEST,
+            release = FormerMuster.WITH_WORKFLOWS,
             jvmFlags = KEYSPACE + "from_latest")
-    void reads_all_data_in_a_keyspace_of_the_latest_former_release(Cluster cluster) throws IOException {
+    void reads_all_data_in_a_keyspace_of_the_release_with_workflows(Cluster cluster) throws IOException {
         requireOpensWhole(cluster);
     }
 
@@ -90,7 +90,7 @@ class CassandraUpgradeIT {
     @ClusterTest(
             nodes = 1,
             setup = Work.class,
-            release = FormerMuster.LATEST,
+            release = FormerMuster.WITH_WORKFLOWS,
             jvmFlags = {KEYSPACE + "work_killed", VIEWS + "cassandra_killed"})
     void work_in_flight_finishes_once_from_the_keyspace_of_a_killed_cluster(Cluster cluster) throws IOException {
         forbidSchemaChanges(cluster);
@@ -102,7 +102,7 @@ class CassandraUpgradeIT {
     @ClusterTest(
             nodes = 2,
             setup = Work.class,
-            release = FormerMuster.LATEST,
+            release = FormerMuster.WITH_WORKFLOWS,
             jvmFlags = {KEYSPACE + "work_rolled", VIEWS + "cassandra_rolled", DowningFlags.LATE, DowningFlags.PATIENT})
     void consumers_see_every_event_while_former_nodes_serve_beside_current_ones(Cluster cluster) throws IOException {
         forbidSchemaChanges(cluster);

@@ -21,7 +21,10 @@ final class FormerMuster {
     static final String OLDEST = "target/releases/9d59e53";
 
     /** Also has stored messages, reminders, workflows, consumers and locks. */
-    static final String LATEST = "target/releases/fa4e619f";
+    static final String WITH_WORKFLOWS = "target/releases/fa4e619f";
+
+    /** Also has PostgreSQL and live updates. Its nodes do not answer a challenge to the cluster record. */
+    static final String LATEST = "target/releases/1e402c5a";
 
     private static final List<String> SOURCES = List.of(
             "membership/src/main", "sharding/src/main", "crdt/src/main", "persistence/src/main", "runtime/src/main");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests live updates in a cluster that still has nodes of {@link FormerMuster#LATEST}, which lacks them. */
+/** Tests live updates in a cluster that still has nodes of {@link FormerMuster#WITH_WORKFLOWS}, which lacks them. */
 @Tag("slow")
 class LiveUpdatesUpgradeIT {
     /** Enables topics on the nodes whose Muster has them. */
@@ -34,14 +34,14 @@ class LiveUpdatesUpgradeIT {
 
     @BeforeAll
     static void unpack() throws IOException, InterruptedException {
-        FormerMuster.unpack(FormerMuster.LATEST);
+        FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
     }
 
     @Test
     @ClusterTest(
             nodes = 2,
             setup = Setup.class,
-            release = FormerMuster.LATEST,
+            release = FormerMuster.WITH_WORKFLOWS,
             jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     void topics_work_beside_former_nodes_and_a_watch_waits_until_its_owner_is_upgraded(Cluster cluster)
             throws IOException {

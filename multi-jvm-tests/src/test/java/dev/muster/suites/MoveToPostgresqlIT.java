@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Copies the SQLite store of a killed node of {@link FormerMuster#LATEST} to PostgreSQL, with work in flight. */
+/** Copies the SQLite store of a killed node of {@link FormerMuster#WITH_WORKFLOWS} to PostgreSQL, with work in flight. */
 @Tag("slow")
 class MoveToPostgresqlIT {
     /** Once this file exists, starting nodes use the database whose URL it contains. */
@@ -53,11 +53,15 @@ class MoveToPostgresqlIT {
         PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
         Views.clear("moved");
         Files.deleteIfExists(URL_FILE);
-        FormerMuster.unpack(FormerMuster.LATEST);
+        FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
     }
 
     @Test
-    @ClusterTest(nodes = 1, setup = Setup.class, release = FormerMuster.LATEST, jvmFlags = "-D" + Views.NAME + "=moved")
+    @ClusterTest(
+            nodes = 1,
+            setup = Setup.class,
+            release = FormerMuster.WITH_WORKFLOWS,
+            jvmFlags = "-D" + Views.NAME + "=moved")
     void work_in_flight_finishes_once_after_the_store_is_copied(Cluster cluster) throws IOException {
         cluster.awaitAllUp();
         ClusterNode first = cluster.node("n1");

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +30,7 @@ class MusterRollingUpgradeIT {
     @BeforeAll
     static void unpack() throws IOException, InterruptedException {
         FormerMuster.unpack(FormerMuster.OLDEST);
+        FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
         FormerMuster.unpack(FormerMuster.LATEST);
     }
 
@@ -51,10 +53,31 @@ class MusterRollingUpgradeIT {
             nodes = 3,
             entities = Ledger.class,
             setup = Visits.Remembered.class,
-            release = FormerMuster.LATEST,
+            release = FormerMuster.WITH_WORKFLOWS,
             jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void the_latest_former_release_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
-        requireRollsBothWays(cluster, history, FormerMuster.LATEST);
+    void the_release_with_workflows_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
+        requireRollsBothWays(cluster, history, FormerMuster.WITH_WORKFLOWS);
+    }
+
+    @Nested
+    class OnSqlite implements FromLatest {}
+
+    @Nested
+    class OnPostgresql extends PostgresqlFixture implements FromLatest {}
+
+    interface FromLatest {
+        @Test
+        @Tag("slow")
+        @ClusterTest(
+                nodes = 3,
+                entities = Ledger.class,
+                setup = Visits.Remembered.class,
+                release = FormerMuster.LATEST,
+                jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
+        default void the_latest_former_release_is_upgraded_and_rolled_back_under_load(
+                Cluster cluster, History history) {
+            new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history, FormerMuster.LATEST);
+        }
     }
 
     /**

@@ -11,12 +11,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Messages, reminders, workflows, consumer offsets and locks survive an upgrade of Muster while they are in flight. The
- * clusters start on {@link FormerMuster#LATEST}.
+ * clusters start on {@link FormerMuster#WITH_WORKFLOWS}, or on {@link FormerMuster#LATEST} in the nested classes.
  */
 class UpgradeInFlightIT {
     private static final String VIEWS = "-D" + Views.NAME + "=";
@@ -26,7 +27,7 @@ class UpgradeInFlightIT {
     @BeforeAll
     static void prepare() throws IOException, InterruptedException, SQLException {
         Views.clear("rolled", "killed", "rolled_back");
-        FormerMuster.unpack(FormerMuster.LATEST);
+        FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
     }
 
     @Test
@@ -34,7 +35,7 @@ class UpgradeInFlightIT {
     @ClusterTest(
             nodes = 2,
             setup = WorkInFlight.Setup.class,
-            release = FormerMuster.LATEST,
+            release = FormerMuster.WITH_WORKFLOWS,
             jvmFlags = {VIEWS + "rolled", DowningFlags.LATE, DowningFlags.PATIENT})
     void work_in_flight_finishes_once_after_a_rolling_upgrade(Cluster cluster) {
         requireFinishedAfterRollingUpgrade(cluster, Repeats.NONE);
@@ -66,7 +67,7 @@ class UpgradeInFlightIT {
     @ClusterTest(
             nodes = 1,
             setup = WorkInFlight.Setup.class,
-            release = FormerMuster.LATEST,
+            release = FormerMuster.WITH_WORKFLOWS,
             jvmFlags = VIEWS + "killed")
     void work_in_flight_finishes_once_from_the_store_of_a_killed_cluster(Cluster cluster) {
         requireFinishedAfterKill(cluster, Repeats.NONE);
@@ -92,9 +93,13 @@ class UpgradeInFlightIT {
     @ClusterTest(
             nodes = 2,
             setup = WorkInFlight.Setup.class,
-            release = FormerMuster.LATEST,
+            release = FormerMuster.WITH_WORKFLOWS,
             jvmFlags = {VIEWS + "rolled_back", DowningFlags.LATE, DowningFlags.PATIENT})
     void work_in_flight_finishes_once_after_a_half_done_upgrade_is_rolled_back(Cluster cluster) {
+        requireFinishedAfterRollback(cluster, FormerMuster.WITH_WORKFLOWS);
+    }
+
+    private static void requireFinishedAfterRollback(Cluster cluster, String former) {
         cluster.awaitAllUp();
         ClusterNode n1 = cluster.node("n1");
         ClusterNode n2 = cluster.node("n2");
@@ -104,10 +109,57 @@ class UpgradeInFlightIT {
         long presentToken = acquireLock(n2);
         work.add(n2);
 
-        replace(cluster, n2, Release.of(Path.of(FormerMuster.LATEST)));
+        replace(cluster, n2, Release.of(Path.of(former)));
 
         work.finish(n1);
         assertThat(acquireLock(n1)).isGreaterThan(presentToken);
+    }
+
+    @Nested
+    class OnSqlite implements FromLatest {}
+
+    @Nested
+    class OnPostgresql extends PostgresqlFixture implements FromLatest {}
+
+    interface FromLatest {
+        @BeforeAll
+        static void prepareLatest() throws IOException, InterruptedException, SQLException {
+            Views.clear("rolled", "killed", "rolled_back");
+            FormerMuster.unpack(FormerMuster.LATEST);
+        }
+
+        @Test
+        @Tag("slow")
+        @ClusterTest(
+                nodes = 2,
+                setup = WorkInFlight.Setup.class,
+                release = FormerMuster.LATEST,
+                jvmFlags = {VIEWS + "rolled", DowningFlags.LATE, DowningFlags.PATIENT})
+        default void work_in_flight_finishes_once_after_a_rolling_upgrade(Cluster cluster) {
+            requireFinishedAfterRollingUpgrade(cluster, Repeats.NONE);
+        }
+
+        @Test
+        @Tag("slow")
+        @ClusterTest(
+                nodes = 1,
+                setup = WorkInFlight.Setup.class,
+                release = FormerMuster.LATEST,
+                jvmFlags = VIEWS + "killed")
+        default void work_in_flight_finishes_once_from_the_store_of_a_killed_cluster(Cluster cluster) {
+            requireFinishedAfterKill(cluster, Repeats.NONE);
+        }
+
+        @Test
+        @Tag("slow")
+        @ClusterTest(
+                nodes = 2,
+                setup = WorkInFlight.Setup.class,
+                release = FormerMuster.LATEST,
+                jvmFlags = {VIEWS + "rolled_back", DowningFlags.LATE, DowningFlags.PATIENT})
+        default void work_in_flight_finishes_once_after_a_half_done_upgrade_is_rolled_back(Cluster cluster) {
+            requireFinishedAfterRollback(cluster, FormerMuster.LATEST);
+        }
     }
 
     private static void replace(Cluster cluster, ClusterNode node, Release release) {
@@ -117,7 +169,7 @@ class UpgradeInFlightIT {
     }
 
     /** Takes the lock and never releases it, so it becomes free only when the node is gone. */
-    private static long acquireLock(ClusterNode holder) {
+    static long acquireLock(ClusterNode holder) {
         return holder.call(
                 node -> node.locks().acquire(LOCK, LedgerRequests.PATIENTLY).token(), Cluster.PATIENCE);
     }

@@ -1,0 +1,84 @@
+package dev.muster.suites;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.runtime.Node;
+import dev.muster.testkit.Cluster;
+import dev.muster.testkit.ClusterNode;
+import dev.muster.testkit.ClusterTest;
+import dev.muster.testkit.NodeSetup;
+import dev.muster.testkit.Release;
+import java.io.IOException;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * All nodes of {@link FormerMuster#LATEST} are killed, and the current version opens their store without an operator.
+ * The cluster record still lists the dead nodes, and no file lock proves their exits.
+ */
+@Tag("slow")
+@ClusterTest(
+        nodes = 3,
+        entities = Counter.class,
+        setup = UpgradeAfterCrashIT.Setup.class,
+        release = FormerMuster.LATEST)
+class UpgradeAfterCrashIT {
+    static final class Setup implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            new PrivateTempDirectory().prepare(name, node);
+            node.coordination();
+        }
+    }
+
+    @BeforeAll
+    static void unpack() throws IOException, InterruptedException {
+        FormerMuster.unpack(FormerMuster.LATEST);
+    }
+
+    @Nested
+    class OnSqlite implements FromLatest {}
+
+    @Nested
+    class OnPostgresql extends PostgresqlFixture implements FromLatest {}
+
+    interface FromLatest {
+        @Test
+        default void the_store_opens_at_the_same_addresses(Cluster cluster) {
+            requireRecovered(cluster, () -> cluster.nodes().forEach(node -> node.restart(Release.present())));
+        }
+
+        @Test
+        default void the_store_opens_at_a_new_address(Cluster cluster) {
+            requireRecovered(cluster, () -> cluster.start(Release.present()));
+        }
+    }
+
+    private static void requireRecovered(Cluster cluster, Runnable startPresentRelease) {
+        cluster.awaitAllUp();
+        PrivateTempDirectory.awaitLockFiles(cluster);
+        cluster.nodes().forEach(UpgradeAfterCrashIT::increment);
+        long formerToken = UpgradeInFlightIT.acquireLock(cluster.node("n3"));
+
+        // Pausing first keeps the last node from reacting to the deaths of the others.
+        cluster.nodes().forEach(ClusterNode::pause);
+        cluster.nodes().forEach(ClusterNode::kill);
+        startPresentRelease.run();
+        cluster.awaitAllUp();
+
+        ClusterNode node = cluster.living().get(0);
+        assertThat(increment(node)).isEqualTo(4);
+        assertThat(UpgradeInFlightIT.acquireLock(node)).isGreaterThan(formerToken);
+    }
+
+    private static long increment(ClusterNode client) {
+        return client.call(
+                node -> node.entity(Counter.class, "visits")
+                        .ask(new Counter.Add(1), LedgerRequests.PATIENTLY)
+                        .toCompletableFuture()
+                        .join(),
+                Cluster.PATIENCE);
+    }
+}
