@@ -71,7 +71,9 @@ public final class Network {
     /**
      * Puts a rejecting firewall between two sides, in both directions. New connections are refused as if the process on
      * the other side had exited, and existing ones are reset when they are next used. Nodes on neither side still reach
-     * both. Requires {@code FaultKind.REJECT}, which only network namespaces and nftables support.
+     * both. Requires {@code FaultKind.PARTITION}.
+     *
+     * @throws UnsupportedOperationException unless the network mode is {@code NAMESPACES} or {@code NFTABLES}
      */
     public FaultInForce reject(Collection<ClusterNode> left, Collection<ClusterNode> right) {
         return begin(new Effect.Reject(namesOf(left), namesOf(right)));

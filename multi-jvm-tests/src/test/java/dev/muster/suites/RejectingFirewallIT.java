@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
         nodes = 3,
         entities = Counter.class,
         setup = RejectingFirewallIT.Setup.class,
-        faults = FaultKind.REJECT,
+        faults = FaultKind.PARTITION,
         network = NetworkMode.NAMESPACES)
 class RejectingFirewallIT {
     private static final Duration ASK_TIMEOUT = Duration.ofMillis(500);

@@ -53,8 +53,7 @@ public final class FilterNetwork implements FaultyNetwork {
             FaultKind.REORDERING,
             FaultKind.DELAY,
             FaultKind.BANDWIDTH,
-            FaultKind.RESET,
-            FaultKind.REJECT);
+            FaultKind.RESET);
 
     private final NodeCalls calls;
     private final IntSupplier ports;

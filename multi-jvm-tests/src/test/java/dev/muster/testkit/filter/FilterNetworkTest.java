@@ -118,11 +118,9 @@ class FilterNetworkTest {
 
     @Test
     void a_rejecting_firewall_is_unsupported() {
-        String reason = network.cannot(FaultKind.REJECT).orElseThrow();
-
         assertThatThrownBy(() -> network.set(THERE, new LinkState(LinkState.Passage.REJECT, LinkFaults.NONE)))
                 .isInstanceOf(UnsupportedOperationException.class)
-                .hasMessageContaining(reason);
+                .hasMessageContaining("only silent cuts");
     }
 
     @Test

@@ -218,7 +218,7 @@ public sealed interface Effect {
 
         @Override
         public FaultKind kind() {
-            return FaultKind.REJECT;
+            return FaultKind.PARTITION;
         }
 
         @Override

@@ -50,9 +50,7 @@ public enum FaultKind {
     /** A node's wall clock is skewed. */
     CLOCK,
     /** A node's disk is full. */
-    DISK_FULL,
-    /** A firewall between two groups of nodes refuses new TCP connections and resets existing ones. */
-    REJECT;
+    DISK_FULL;
 
     /** Returns the keyword of this kind in a plan: its name in lower case with hyphens, such as {@code disk-full}. */
     public String word() {

@@ -78,13 +78,18 @@ final class FaultLineFormat {
 
     private Fault readFault() {
         long atNanos = parseTime("the start time", nextToken("the start time"));
-        FaultKind kind = parseKind(nextToken("the kind of fault"));
-        Effect effect = readEffect(kind);
-        long durationNanos = kind.isInstant() ? 0 : parseDuration(nextToken("the duration"));
+        String keyword = nextToken("the kind of fault");
+        Effect effect = keyword.equals("reject") ? readRejection() : readEffect(parseKind(keyword));
+        long durationNanos = effect.kind().isInstant() ? 0 : parseDuration(nextToken("the duration"));
         if (!tokens.isEmpty()) {
             throw new IllegalArgumentException("unexpected extra word [" + tokens.peek() + "]");
         }
         return new Fault(atNanos, effect, durationNanos);
+    }
+
+    private Effect readRejection() {
+        List<List<String>> sides = readSides(2);
+        return new Effect.Reject(sides.get(0), sides.get(1));
     }
 
     private Effect readEffect(FaultKind kind) {
@@ -98,10 +103,6 @@ final class FaultLineFormat {
             case PARTITION -> {
                 List<List<String>> sides = readSides(2);
                 yield new Effect.Partition(sides.get(0), sides.get(1));
-            }
-            case REJECT -> {
-                List<List<String>> sides = readSides(2);
-                yield new Effect.Reject(sides.get(0), sides.get(1));
             }
             case BRIDGE -> {
                 List<List<String>> sides = readSides(3);

@@ -84,12 +84,9 @@ public record FaultPlan(List<Fault> faults) {
         return new FaultPlan(faults);
     }
 
-    /**
-     * Generates a random plan from all kinds of fault except {@link FaultKind#REJECT}. This set is fixed, so that a seed
-     * gives the same plan in every release. To choose the kinds, use {@link #random(long, List, long, Set)}.
-     */
+    /** Generates a random plan from all kinds of fault; see {@link #random(long, List, long, Set)}. */
     public static FaultPlan random(long seed, List<String> names, long durationNanos) {
-        return random(seed, names, durationNanos, EnumSet.range(FaultKind.CRASH, FaultKind.DISK_FULL));
+        return random(seed, names, durationNanos, EnumSet.allOf(FaultKind.class));
     }
 
     /**

@@ -70,10 +70,6 @@ final class SwarmPlanGenerator {
                 List<List<String>> sides = splitRandomly(shuffledNames());
                 yield new Effect.Partition(sides.get(0), sides.get(1));
             }
-            case REJECT -> {
-                List<List<String>> sides = splitRandomly(shuffledNames());
-                yield new Effect.Reject(sides.get(0), sides.get(1));
-            }
             case BRIDGE -> {
                 List<String> others = shuffledNames();
                 String via = others.remove(0);

@@ -209,7 +209,7 @@ class FaultPlanTest {
         }
 
         assertThat(plans).hasSizeGreaterThan(970);
-        assertThat(seen).isEqualTo(EnumSet.range(FaultKind.CRASH, FaultKind.DISK_FULL));
+        assertThat(seen).isEqualTo(EnumSet.allOf(FaultKind.class));
     }
 
     @ParameterizedTest
@@ -237,23 +237,6 @@ class FaultPlanTest {
         }
 
         assertThat(hash).isEqualTo(-1211078336162304129L);
-    }
-
-    @Test
-    void requesting_rejections_adds_them_to_the_default_plan_of_a_seed() {
-        int plansWithRejections = 0;
-        for (int seed = 0; seed < 100; seed++) {
-            List<Fault> faults =
-                    new ArrayList<>(FaultPlan.random(seed, NAMES, 60 * SECOND, EnumSet.allOf(FaultKind.class))
-                            .faults());
-            if (faults.removeIf(fault -> fault.effect() instanceof Effect.Reject)) {
-                plansWithRejections++;
-            }
-
-            assertThat(new FaultPlan(faults)).isEqualTo(FaultPlan.random(seed, NAMES, 60 * SECOND));
-        }
-
-        assertThat(plansWithRejections).isPositive();
     }
 
     @Test

@@ -138,7 +138,6 @@ public final class NftablesNetwork implements FaultyNetwork {
             case REPLAY -> Optional.of(NftRuleBuilder.NO_REPLAY);
             case REORDERING -> Optional.of(NftRuleBuilder.NO_REORDERING);
             case DUPLICATION -> duplicationUnsupportedReason;
-            case REJECT -> nftClient.rejectionUnsupportedReason();
             case RESET -> ConnectionKiller.unavailableReason();
             default -> Optional.empty();
         };
@@ -174,7 +173,7 @@ public final class NftablesNetwork implements FaultyNetwork {
             reason = duplicationUnsupportedReason;
         }
         if (reason.isEmpty() && state.isRejecting()) {
-            reason = cannot(FaultKind.REJECT);
+            reason = nftClient.rejectionUnsupportedReason();
         }
         if (reason.isPresent()) {
             throw new UnsupportedOperationException(

@@ -53,9 +53,7 @@ public final class ProxyNetwork implements FaultyNetwork {
             FaultKind.REPLAY,
             "the proxy forwards TCP streams, which deliver each byte once",
             FaultKind.REORDERING,
-            "the proxy forwards TCP streams, which deliver bytes in order",
-            FaultKind.REJECT,
-            "the proxy must accept a connection to identify its sender, so it cannot refuse one");
+            "the proxy forwards TCP streams, which deliver bytes in order");
 
     private final LoopbackBlock block;
     private final ProxyRoutingTable routingTable;
@@ -145,7 +143,11 @@ public final class ProxyNetwork implements FaultyNetwork {
     public synchronized void set(Direction direction, LinkState state) {
         requireAttached(direction);
         requireSupported(state.faults());
-        rejectIfRequested(state.isRejecting(), FaultKind.REJECT);
+        if (state.isRejecting()) {
+            throw new UnsupportedOperationException(
+                    "Mode PROXY does not support a rejecting firewall, because the proxy "
+                            + "must accept a connection to identify its sender");
+        }
         loop.callOnProxyThread(() -> {
             routingTable.setState(direction, state, System.nanoTime());
             return state;

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.muster.faults.Attachment;
 import dev.muster.faults.Direction;
-import dev.muster.faults.FaultKind;
 import dev.muster.faults.LinkFaults;
 import dev.muster.faults.LinkState;
 import dev.muster.faults.NetworkMode;
@@ -153,8 +152,6 @@ class NftablesNetworkTest {
     @Test
     void a_rejecting_firewall_resets_and_refuses_connections_until_it_is_removed() throws Exception {
         try (NftablesNetwork network = NftablesNetwork.open()) {
-            Optional<String> reason = network.cannot(FaultKind.REJECT);
-            assumeTrue(reason.isEmpty(), () -> reason.orElse(""));
             InetAddress from = InetAddress.getByName(network.attach("n1").host());
             InetAddress to = InetAddress.getByName(network.attach("n2").host());
             List<Direction> link = List.of(new Direction("n1", "n2"), new Direction("n2", "n1"));

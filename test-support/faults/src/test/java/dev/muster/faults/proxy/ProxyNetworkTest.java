@@ -340,11 +340,9 @@ class ProxyNetworkTest {
 
     @Test
     void a_rejecting_firewall_is_unsupported() {
-        String reason = nodes.network.cannot(FaultKind.REJECT).orElseThrow();
-
         assertThatThrownBy(() -> nodes.network.set(THERE, new LinkState(LinkState.Passage.REJECT, LinkFaults.NONE)))
                 .isInstanceOf(UnsupportedOperationException.class)
-                .hasMessageContaining(reason);
+                .hasMessageContaining("rejecting firewall");
     }
 
     @Test
