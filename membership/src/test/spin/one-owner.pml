@@ -62,7 +62,6 @@ byte hasStore;              /* Nodes that have reached the store, without a paus
 #define GRANTS(v, n) (HAS(alive, v) && !HAS(claims[v] | seenOut[v], n) && !HAS(claims[n], v) && \
         (seenOut[v] & ~seenOut[n]) == 0 && (seenVoters[v] & ~(seenVoters[n] | seenOut[n])) == 0)
 #define FENCES(v, n) (HAS(alive, v) && HAS(claims[v], n) && (!HAS(grantors[n], v) || ADDRESS_ENDS_LEASE))
-#define MAY_RENEW(n) (HAS(alive, n) && HAS(LEASED | confirmed, n))
 
 inline stop(n) {
     alive = alive & ~BIT(n);
@@ -101,8 +100,8 @@ end:
     :: d_step { HAS(alive, a) -> stop(a) }
 
     /* Leases. A third grantor would only add a voter that waits. */
-    :: d_step { MAY_RENEW(a) && IS_QUORUM(a, BIT(a)) -> grantors[a] = BIT(a) }
-    :: d_step { MAY_RENEW(a) && GRANTS(b, a) && IS_QUORUM(a, BIT(a) | BIT(b)) -> grantors[a] = BIT(a) | BIT(b) }
+    :: d_step { HAS(alive, a) && IS_QUORUM(a, BIT(a)) -> grantors[a] = BIT(a) }
+    :: d_step { HAS(alive, a) && GRANTS(b, a) && IS_QUORUM(a, BIT(a) | BIT(b)) -> grantors[a] = BIT(a) | BIT(b) }
     :: d_step { grantors[a] != 0 -> grantors[a] = 0 }
 
     /* Claims and downing. */

@@ -45,6 +45,15 @@ public final class NodeLease {
     }
 
     /**
+     * Returns whether the lease is valid and no other cluster on the same store can have replaced this one. Locks and
+     * leaders use this check. Unlike {@link #isValid()}, it becomes false once no member has reached the store for ten
+     * seconds. Without a cluster record, the two are the same.
+     */
+    public boolean isExclusive() {
+        return extension.mayHoldLocks();
+    }
+
+    /**
      * Returns how long the lease remains valid if it is not renewed.
      *
      * @return the remaining time; zero if the lease is not valid, and {@code Long.MAX_VALUE} nanoseconds if leases are

@@ -3,7 +3,7 @@ package dev.muster.membership.formation;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.lease.VoterEvidence;
+import dev.muster.membership.record.VoterEvidence;
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
 import java.util.ArrayList;

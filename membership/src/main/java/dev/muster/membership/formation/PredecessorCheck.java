@@ -1,11 +1,11 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +20,7 @@ final class PredecessorCheck {
     /** Up to this cluster size, Pekko writes each shard allocation, to a majority plus three, on every member. */
     private static final int MAX_FULLY_REPLICATED_MEMBERS = 8;
 
-    private static final long QUERY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long QUERY_INTERVAL_NANOS = Duration.ofMillis(200).toNanos();
 
     private final NodeId self;
     private final FormationView view;

@@ -2,9 +2,9 @@ package dev.muster.membership.formation;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.lease.RecordChallenge;
-import dev.muster.membership.lease.RecordMarks;
-import dev.muster.membership.lease.VoterEvidence;
+import dev.muster.membership.record.RecordChallenge;
+import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.record.VoterEvidence;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
@@ -260,6 +260,10 @@ final class RecordedClusterTracker {
         String voters = "[" + FormationAttempt.formatAddresses(List.copyOf(record.voters())) + "]";
         if (haveAllExited) {
             return "its members have stopped, and their leases are about to expire";
+        } else if (evidence.showsLife() && !RecordMarks.isAnswering(record)) {
+            return "it appears to be running an earlier release at " + voters + ". Stop it, or join it by setting "
+                    + "muster.host and muster.seeds. If it has crashed, close other programs that use the store and "
+                    + "start again, or run: ./muster ctl cluster without";
         } else if (challenge.wasAnswered() || evidence.showsLife()) {
             return "it is running at " + voters + ", possibly on another host or in another container. To join it, "
                     + "set muster.host on all nodes to addresses at which they reach each other, and list them in "

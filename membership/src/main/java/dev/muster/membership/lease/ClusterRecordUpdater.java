@@ -4,16 +4,18 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.KeepMajority;
-import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Split;
 import dev.muster.membership.downing.Strategy;
+import dev.muster.membership.record.RecordChallenge;
+import dev.muster.membership.record.RecordMarks;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the cluster record in the store up to date with the membership. It also evicts members from the record, to
@@ -25,9 +27,12 @@ final class ClusterRecordUpdater {
     /** A node without a lease may have been evicted, so it reads the record once per this many renewal intervals. */
     private static final int READ_EVERY_INTERVALS = 2;
     /** The first voter reads when the confirmation has this age. The others wait twice as long, so they rarely read. */
-    private static final long REFRESH_AGE_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long REFRESH_AGE_NANOS = Duration.ofSeconds(2).toNanos();
 
-    private static final long MAX_RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** Exceeds the timeout of a request. */
+    private static final long MAX_FAILURE_AGE_NANOS = Duration.ofSeconds(5).toNanos();
+
+    private static final long MAX_RETRY_DELAY_NANOS = Duration.ofMillis(500).toNanos();
 
     private final NodeId self;
     private final RecordedVoters recordedVoters;
@@ -53,6 +58,9 @@ final class ClusterRecordUpdater {
     private long staleSinceNanos;
     /** Whether the request in flight is known to have been sent after {@link #lastRequestNanos}. */
     private boolean isRequestTimed;
+
+    /** When the last completed request was sent, if it has failed. */
+    private @Nullable Long failedRequestNanos;
 
     private boolean isStoreFailing;
     private boolean hasFoundChallenge;
@@ -112,12 +120,18 @@ final class ClusterRecordUpdater {
     }
 
     /**
-     * Returns whether the record has no voters or shares a node with this cluster. One shared node is enough, because a
-     * node is only ever a member of one cluster.
+     * Returns whether the record is free for this cluster or shares a node with it. One shared node is enough, because a
+     * node is only ever a member of one cluster. A record without voters is free, unless a cluster that has replaced
+     * this one left it behind.
      */
     boolean belongsToThisCluster(ClusterRecord storedRecord, Census census) {
-        return storedRecord.voters().isEmpty()
-                || storedRecord.voters().contains(self)
+        if (storedRecord.voters().isEmpty()) {
+            ClusterRecord own = recordedVoters.record();
+            return own.voters().isEmpty()
+                    || storedRecord.revision() <= own.revision()
+                    || storedRecord.clusterId() == own.clusterId();
+        }
+        return storedRecord.voters().contains(self)
                 || storedRecord.voters().stream()
                         .anyMatch(voter -> census.find(voter).isPresent());
     }
@@ -158,35 +172,36 @@ final class ClusterRecordUpdater {
     /**
      * Handles a reply with the record of another cluster while this one is not recorded, as happens if nodes without a
      * store have formed it. Returns whether this cluster may take over the record.
-     *
-     * <p>Voters that do not answer challenges are challenged only if at least half of them appear to have restarted.
-     * Otherwise this cluster runs without the record, as their release would.
      */
-    boolean onOtherRecord(long nowNanos, ClusterRecord stored, Picture picture) {
+    boolean onOtherRecord(long nowNanos, ClusterRecord stored) {
         onReply();
-        long restarted =
-                stored.voters().stream().filter(picture::isAnotherThere).count();
-        hasFoundOtherCluster = RecordMarks.isAnswering(stored)
-                || 2 * restarted >= stored.voters().size();
+        hasFoundOtherCluster = true;
         challenge.onRecord(nowNanos, stored);
-        return hasFoundOtherCluster && challenge.hasSucceeded();
+        return challenge.hasSucceeded();
+    }
+
+    void onOtherClusterActive() {
+        challenge.restart();
     }
 
     private void onReply() {
         isAwaitingStore = false;
         isStoreFailing = false;
+        failedRequestNanos = null;
     }
 
     /** Allows the next store request, after the previous one has failed or timed out. */
     void onRequestFailed(boolean isOutage) {
         isAwaitingStore = false;
         isStoreFailing = isOutage;
+        failedRequestNanos = isRequestTimed ? lastRequestNanos : null;
         challenge.restart();
     }
 
     /** Discards the confirmation, including the one that a request in flight would give, because its age is unknown. */
     void onMachineSuspended(long nowNanos) {
         isRequestTimed = false;
+        failedRequestNanos = null;
         confirmation.drop(nowNanos);
     }
 
@@ -197,10 +212,11 @@ final class ClusterRecordUpdater {
 
     /**
      * Returns whether a node without a lease may obtain one. It may have been paused through a whole challenge, so it
-     * needs a confirmation first. A node that still has its lease needs none, and serves through a store outage.
+     * needs a confirmation first, unless it has just failed to get one: entities serve through a store outage.
      */
     boolean mayBeginLease(long nowNanos) {
-        return !isBlockedByOtherCluster() && (!recordedVoters.isAnswering() || isConfirmed(nowNanos));
+        boolean hasJustFailed = failedRequestNanos != null && nowNanos - failedRequestNanos < MAX_FAILURE_AGE_NANOS;
+        return !isBlockedByOtherCluster() && (!recordedVoters.isAnswering() || isConfirmed(nowNanos) || hasJustFailed);
     }
 
     /** Returns whether no other cluster can have taken over the record, or true if there is no record. */

@@ -7,6 +7,7 @@ import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Voter;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.record.NoStoreAccessException;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.wire.ControlFrame;
@@ -14,6 +15,7 @@ import dev.muster.membership.wire.ControlTransport;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -63,7 +65,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     record RecordStoreAttached(long clusterId, ClusterRecordClient recordClient, ClusterRecord knownRecord)
             implements Command {}
 
-    private record StoreReplied(ClusterRecord storedRecord) implements Command {}
+    private record StoreReplied(ClusterRecord storedRecord, boolean isOtherClusterActive) implements Command {}
 
     record PortProbed(NodeId node, PortStatus portStatus) implements Command {}
 
@@ -163,7 +165,12 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
                         ConnectionClosed.class,
                         closed -> perform(downing.onConnectionClosed(nowNanos(), closed.node())))
                 .onMessage(RecordStoreAttached.class, this::onRecordStoreAttached)
-                .onMessage(StoreReplied.class, reply -> onStoreReply(reply.storedRecord()))
+                .onMessage(StoreReplied.class, reply -> {
+                    if (reply.isOtherClusterActive()) {
+                        downing.onOtherClusterActive();
+                    }
+                    return onStoreReply(reply.storedRecord());
+                })
                 .onMessageEquals(AsyncResult.STORE_FAILED, () -> perform(downing.onStoreFailure(nowNanos())))
                 .onMessageEquals(AsyncResult.NO_STORE_ACCESS, () -> perform(downing.onNoStoreAccess(nowNanos())))
                 .onMessageEquals(Timer.TICK, this::onTick)
@@ -375,11 +382,15 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     private void pipeStoreReply(CompletionStage<ClusterRecord> request) {
-        getContext()
-                .pipeToSelf(
-                        request,
-                        (storedRecord, failure) ->
-                                storedRecord != null ? new StoreReplied(storedRecord) : classifyFailure(failure));
+        RecordStoreAttached store = requireRecordStore();
+        CompletionStage<StoreReplied> checked = request.thenCompose(stored ->
+                stored.clusterId() == store.clusterId() || stored.voters().isEmpty()
+                        ? CompletableFuture.completedStage(new StoreReplied(stored, false))
+                        : store.recordClient()
+                                .probeMembers(stored)
+                                .thenApply(probed -> new StoreReplied(
+                                        stored, probed.evidence().showsLife())));
+        getContext().pipeToSelf(checked, (reply, failure) -> reply != null ? reply : classifyFailure(failure));
     }
 
     private static AsyncResult classifyFailure(Throwable failure) {

@@ -10,6 +10,8 @@ import dev.muster.membership.downing.Verdict;
 import dev.muster.membership.downing.Voter;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.LeaseMessage.Claim;
+import dev.muster.membership.record.NoStoreAccessException;
+import dev.muster.membership.record.RecordChallenge;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -170,7 +172,7 @@ public final class DowningStateMachine {
         if (!isOwnCluster && !recordedVoters.record().voters().isEmpty()) {
             downSelfAsLost(nowNanos, outputs);
         } else if (!isOwnCluster) {
-            if (recordUpdater.onOtherRecord(nowNanos, storedRecord, picture)) {
+            if (recordUpdater.onOtherRecord(nowNanos, storedRecord)) {
                 applyRecord(nowNanos, storedRecord.without(), outputs);
             }
         } else {
@@ -196,6 +198,11 @@ public final class DowningStateMachine {
     public List<DowningOutput> onNoStoreAccess(long nowNanos) {
         recordUpdater.onRequestFailed(false);
         return advance(nowNanos, new ArrayList<>());
+    }
+
+    /** Notes a sign of life of another cluster in the record. Call this before passing on that record. */
+    void onOtherClusterActive() {
+        recordUpdater.onOtherClusterActive();
     }
 
     /** Notes that this node hosts actors that do not check the lease, so that it stops within their removal margin. */

@@ -2,6 +2,7 @@ package dev.muster.membership.lease;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.record.RecordChallenge;
 import java.util.List;
 
 /**

@@ -1,8 +1,8 @@
 package dev.muster.membership.lease;
 
+import dev.muster.membership.record.RecordChallenge;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Tracks until when no other cluster can have replaced this one. A store request that finds this cluster in the record,
@@ -13,8 +13,7 @@ import java.util.concurrent.TimeUnit;
  * passed on only once, which keeps clock drift from adding up. Not thread safe.
  */
 final class RecordConfirmation {
-    /** Not a setting, because a challenger and the members that it cannot reach must agree on it. */
-    static final long VALIDITY_NANOS = TimeUnit.SECONDS.toNanos(10);
+    static final long VALIDITY_NANOS = RecordChallenge.CONFIRMATION_VALIDITY.toNanos();
 
     private static final int MAX_TRACKED_RENEWALS = 16;
 

@@ -5,6 +5,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Split;
+import dev.muster.membership.record.RecordMarks;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

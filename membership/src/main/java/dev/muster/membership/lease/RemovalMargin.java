@@ -1,8 +1,8 @@
 package dev.muster.membership.lease;
 
 import com.typesafe.config.Config;
+import dev.muster.membership.downing.LeaseCheckedScope;
 import java.time.Duration;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorSystem;
 
 /**
@@ -13,27 +13,14 @@ import org.apache.pekko.actor.ActorSystem;
  * and the margin outlasts that time. Pekko's singleton manager reads the margin when it starts, also as part of a shard
  * region, so reading it is what enables the first precaution. Thread safe.
  */
-public final class RemovalMargin {
+final class RemovalMargin {
     private static final String PROTECT_KEY = DowningConfig.ROOT + ".protect-pekko-actors";
-
-    /** Pekko reads the margin in constructors, with no argument that would identify the caller. */
-    private static final ThreadLocal<Boolean> IS_LEASE_CHECKED = ThreadLocal.withInitial(() -> false);
 
     private RemovalMargin() {}
 
-    /** Runs {@code reader}, which reads the margin on this thread on behalf of code that checks the lease. */
-    public static <T> T withLeaseChecked(Supplier<T> reader) {
-        IS_LEASE_CHECKED.set(true);
-        try {
-            return reader.get();
-        } finally {
-            IS_LEASE_CHECKED.remove();
-        }
-    }
-
     static Duration read(ActorSystem system, DowningConfig downing) {
         Config config = system.settings().config();
-        if (IS_LEASE_CHECKED.get() || !downing.settings().isLeaseEnforced() || !config.getBoolean(PROTECT_KEY)) {
+        if (LeaseCheckedScope.isActive() || !downing.settings().isLeaseEnforced() || !config.getBoolean(PROTECT_KEY)) {
             return downing.removalMargin();
         }
         DowningExtension.get(system).noteUnleasedActors();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.lease.RecordMarks;
-import dev.muster.membership.lease.VoterEvidence;
+import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.record.VoterEvidence;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +57,7 @@ class RecordedClusterTrackerTest {
     void a_dead_cluster_at_other_addresses_is_replaced_after_a_challenge() {
         store(true, B, C);
 
-        assertThat(becomesReplaceableWithin(12)).isFalse();
+        assertThat(becomesReplaceableWithin(16)).isFalse();
         assertThat(becomesReplaceableWithin(1)).isTrue();
     }
 
@@ -69,7 +69,7 @@ class RecordedClusterTrackerTest {
 
         isClusterAlive = false;
 
-        assertThat(becomesReplaceableWithin(16)).isTrue();
+        assertThat(becomesReplaceableWithin(20)).isTrue();
     }
 
     @Test
@@ -79,7 +79,7 @@ class RecordedClusterTrackerTest {
 
         tracker.onRequestFailed("timeout");
 
-        assertThat(becomesReplaceableWithin(11)).isFalse();
+        assertThat(becomesReplaceableWithin(15)).isFalse();
         assertThat(becomesReplaceableWithin(1)).isTrue();
     }
 
@@ -123,7 +123,7 @@ class RecordedClusterTrackerTest {
 
         evidence = NO_EVIDENCE;
 
-        assertThat(becomesReplaceableWithin(13)).isTrue();
+        assertThat(becomesReplaceableWithin(17)).isTrue();
     }
 
     private void store(boolean isAnswering, NodeId... voters) {

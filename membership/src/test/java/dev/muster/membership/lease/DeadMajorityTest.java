@@ -13,6 +13,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.record.RecordMarks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;

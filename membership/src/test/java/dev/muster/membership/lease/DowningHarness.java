@@ -11,6 +11,7 @@ import dev.muster.membership.downing.Strategy;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;
 import java.time.Duration;

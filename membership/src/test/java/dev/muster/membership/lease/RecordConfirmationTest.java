@@ -10,6 +10,7 @@ import static dev.muster.membership.lease.DowningHarness.only;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.record.RecordMarks;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -59,6 +60,33 @@ class RecordConfirmationTest {
     }
 
     @Test
+    void a_node_that_pauses_during_an_outage_regains_its_lease_but_not_its_locks() {
+        node.startRecordedCluster("{A}");
+        node.isStoreDown = true;
+        node.run(20_000);
+
+        node.sleep(20_000);
+        node.run(1_000);
+
+        assertThat(node.isEntitled()).isTrue();
+        assertThat(node.mayHoldLocks()).isFalse();
+    }
+
+    @Test
+    void an_unrecorded_cluster_does_not_act_beside_a_living_one_of_an_earlier_release() {
+        node.look("{A}");
+        node.attachStore(RecordMarks.reset(otherCluster(ClusterRecord.NONE), false));
+
+        for (int second = 0; second < 25; second++) {
+            node.downing.onOtherClusterActive();
+            node.run(1_000);
+        }
+
+        assertThat(node.isEntitled()).isFalse();
+        assertThat(node.stored.voters()).containsExactly(D);
+    }
+
+    @Test
     void a_member_relies_on_the_confirmation_of_its_peers() {
         node.startRecordedCluster("{A, B, C}");
         node.isStoreDown = true;
@@ -71,13 +99,25 @@ class RecordConfirmationTest {
     @Test
     void a_node_that_was_replaced_during_a_pause_never_serves_again() {
         node.startRecordedCluster("{A}");
-        node.sleep(12_000);
+        node.sleep(16_000);
         node.stored = otherCluster(node.stored);
 
         List<DowningOutput> outputs = node.run(1_000);
 
         assertThat(only(DowningOutput.LeaseExpiryChanged.class, outputs)).isEmpty();
         assertThat(downs(outputs)).containsExactly("LOST A");
+    }
+
+    @Test
+    void a_replaced_node_stops_even_if_its_successor_has_come_and_gone() {
+        node.startRecordedCluster("{A}");
+        node.isStoreDown = true;
+        node.run(20_000);
+
+        node.stored = otherCluster(node.stored).next(8, new TreeSet<>(), List.of(D));
+        node.isStoreDown = false;
+
+        assertThat(downs(node.run(1_000))).containsExactly("LOST A");
     }
 
     @Test
@@ -118,7 +158,7 @@ class RecordConfirmationTest {
         node.look("{A}");
         node.attachStore(otherCluster(ClusterRecord.NONE));
 
-        assertThat(only(DowningOutput.LeaseAcquired.class, node.run(11_000))).isEmpty();
+        assertThat(only(DowningOutput.LeaseAcquired.class, node.run(15_000))).isEmpty();
         assertThat(node.isEntitled()).isFalse();
         node.run(2_000);
 

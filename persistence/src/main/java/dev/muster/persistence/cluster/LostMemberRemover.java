@@ -3,7 +3,7 @@ package dev.muster.persistence.cluster;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Witness;
-import dev.muster.membership.lease.RecordMarks;
+import dev.muster.membership.record.RecordMarks;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

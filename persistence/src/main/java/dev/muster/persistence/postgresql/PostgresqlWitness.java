@@ -1,7 +1,7 @@
 package dev.muster.persistence.postgresql;
 
 import dev.muster.membership.ClusterRecord;
-import dev.muster.membership.lease.ActivityWitness;
+import dev.muster.membership.record.ActivityWitness;
 import dev.muster.persistence.plugin.NodeListFormat;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
@@ -14,11 +14,12 @@ import java.util.concurrent.CompletionStage;
 public final class PostgresqlWitness implements ActivityWitness {
     /**
      * Releases that do not answer challenges poll the event log at least once a second, with a statement that later
-     * releases do not use.
+     * releases do not use. An idle session may be that of a paused node, or one that a lost host or a pooler has left
+     * open, so it counts for a limited time.
      */
     private static final String FIND_EARLIER_RELEASE = """
             SELECT pid FROM pg_stat_activity WHERE datname = current_database()
-            AND starts_with(query, ?) AND query_start > now() - interval '3 seconds'""";
+            AND starts_with(query, ?) AND query_start > now() - interval '2 minutes'""";
 
     private final Database database;
     private final String clusterName;

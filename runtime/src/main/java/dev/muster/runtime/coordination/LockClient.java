@@ -1,6 +1,6 @@
 package dev.muster.runtime.coordination;
 
-import dev.muster.membership.lease.DowningExtension;
+import dev.muster.membership.NodeLease;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
@@ -35,7 +35,7 @@ final class LockClient {
     private final ActorSystem<?> system;
     private final Sharding sharding;
     private final LockMembership membership;
-    private final DowningExtension downing;
+    private final NodeLease lease;
     /**
      * Completes when this node is first granted its lease. No request is sent earlier, because a lock entity on a
      * member that has not yet seen this node join could mistake it for a terminated node.
@@ -83,14 +83,14 @@ final class LockClient {
         this.system = system;
         this.sharding = sharding;
         this.membership = membership;
-        this.downing = DowningExtension.get(system.classicSystem());
-        this.whenAdmitted = downing.whenFirstLeaseGranted();
+        this.lease = NodeLease.of(system);
+        this.whenAdmitted = lease.granted();
         this.selfUid = Cluster.get(system).selfUniqueAddress().longUid();
     }
 
     /** Returns whether this node definitely still holds the grants that it has not released. */
     boolean areGrantsValid() {
-        return !isStopping && downing.mayHoldLocks();
+        return !isStopping && lease.isExclusive();
     }
 
     void requireRunning() {
@@ -143,7 +143,7 @@ final class LockClient {
         CompletableFuture<Boolean> released = releaseAsync(ticket);
         long deadlineNanos = System.nanoTime() + Coordination.DEFAULT_TIMEOUT.toNanos();
         while (!BlockingWaits.awaitDone(released, BlockingWaits.LEASE_CHECK_INTERVAL)) {
-            if (!downing.mayHoldLocks() || BlockingWaits.isInterrupted() || System.nanoTime() - deadlineNanos >= 0) {
+            if (!lease.isExclusive() || BlockingWaits.isInterrupted() || System.nanoTime() - deadlineNanos >= 0) {
                 released.complete(false);
             }
         }

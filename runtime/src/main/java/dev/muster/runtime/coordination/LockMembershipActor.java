@@ -1,7 +1,7 @@
 package dev.muster.runtime.coordination;
 
 import dev.muster.membership.NodeLease;
-import dev.muster.membership.lease.RemovalMargin;
+import dev.muster.membership.downing.LeaseCheckedScope;
 import dev.muster.sharding.Sharding;
 import java.util.ArrayDeque;
 import java.util.HashSet;
@@ -85,7 +85,7 @@ final class LockMembershipActor extends AbstractActor {
             return;
         }
         ActorRef self = getSelf();
-        long marginNanos = RemovalMargin.withLeaseChecked(cluster.downingProvider()::downRemovalMargin)
+        long marginNanos = LeaseCheckedScope.call(cluster.downingProvider()::downRemovalMargin)
                 .toNanos();
         CompletableFuture.delayedExecutor(
                         marginNanos, TimeUnit.NANOSECONDS, getContext().getDispatcher())

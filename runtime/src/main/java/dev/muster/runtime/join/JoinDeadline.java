@@ -1,7 +1,7 @@
 package dev.muster.runtime.join;
 
-import dev.muster.membership.lease.RecordChallenge;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.record.RecordChallenge;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import java.time.Duration;

@@ -2,9 +2,12 @@ package dev.muster.runtime.join;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.PeerHealth;
 import dev.muster.membership.Witness;
-import dev.muster.membership.lease.NoStoreAccessException;
+import dev.muster.membership.record.ActivityWitness;
+import dev.muster.membership.record.NoStoreAccessException;
 import dev.muster.membership.swim.MembershipView;
+import dev.muster.membership.swim.SwimExtension;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -40,7 +43,7 @@ import org.apache.pekko.pattern.Patterns;
  * again. The relay does not change the protocol: the store still performs each compare-and-set, and a lost request or
  * reply is a store timeout like any other.
  */
-public final class RelayedWitness implements Witness {
+public final class RelayedWitness implements ActivityWitness {
     /** The role of the members that relay requests to their store. */
     public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "record-relay";
 
@@ -81,16 +84,36 @@ public final class RelayedWitness implements Witness {
         return askAnyRelay(encode(next));
     }
 
+    /** This node cannot observe the store, so it leaves the replacement of such a cluster to the members that can. */
+    @Override
+    public CompletionStage<Boolean> isEarlierReleaseActive(ClusterRecord record) {
+        return CompletableFuture.completedFuture(true);
+    }
+
+    /**
+     * Also returns a member that has been restarted. Its successor relays requests before it joins, and cannot join
+     * until this node has removed the member, which may take a write.
+     */
     private List<Member> findRelays() {
         CurrentClusterState state = Cluster.get(system).state();
         Set<Member> unreachable = state.getUnreachable();
         List<Member> relays = new ArrayList<>();
         for (Member member : state.getMembers()) {
-            if (member.hasRole(ROLE) && !member.status().equals(MemberStatus.down()) && !unreachable.contains(member)) {
+            if (member.hasRole(ROLE)
+                    && !member.status().equals(MemberStatus.down())
+                    && (!unreachable.contains(member) || hasSuccessor(member))) {
                 relays.add(member);
             }
         }
         return relays;
+    }
+
+    private boolean hasSuccessor(Member member) {
+        NodeId node = MembershipView.toNodeId(member.uniqueAddress());
+        return SwimExtension.get(system).health().peers().stream()
+                .anyMatch(peer -> peer.liveness() == PeerHealth.Liveness.ALIVE
+                        && peer.node().contactPoint().equals(node.contactPoint())
+                        && !peer.node().equals(node));
     }
 
     private CompletionStage<ClusterRecord> askAnyRelay(byte[] request) {

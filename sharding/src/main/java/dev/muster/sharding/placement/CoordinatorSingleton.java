@@ -1,7 +1,7 @@
 package dev.muster.sharding.placement;
 
 import com.typesafe.config.Config;
-import dev.muster.membership.lease.RemovalMargin;
+import dev.muster.membership.downing.LeaseCheckedScope;
 import java.lang.reflect.Method;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -67,7 +67,7 @@ public final class CoordinatorSingleton {
                 system.settings().config().getInt("pekko.cluster.sharding.distributed-data.majority-min-cap");
         Props coordinator = Props.create(
                 CoordinatorActor.class,
-                () -> RemovalMargin.withLeaseChecked(() -> new CoordinatorActor(
+                () -> LeaseCheckedScope.call(() -> new CoordinatorActor(
                         typeName,
                         settings,
                         allocation,
@@ -120,7 +120,7 @@ public final class CoordinatorSingleton {
                 settings.coordinatorSingletonOverrideRole() ? singleton.withRole(settings.role()) : singleton;
         return Props.create(
                         ClusterSingletonManager.class,
-                        () -> RemovalMargin.withLeaseChecked(() -> new ClusterSingletonManager(
+                        () -> LeaseCheckedScope.call(() -> new ClusterSingletonManager(
                                 supervised.withDeploy(Deploy.local()), terminate, managerSettings)))
                 .withDeploy(Deploy.local());
     }

@@ -9,7 +9,7 @@ import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.DowningRule;
-import dev.muster.membership.lease.RecordChallenge;
+import dev.muster.membership.record.RecordChallenge;
 import dev.muster.simulation.CoverageCounters;
 import dev.muster.simulation.FaultPlanExecutor;
 import dev.muster.simulation.VirtualNetwork;

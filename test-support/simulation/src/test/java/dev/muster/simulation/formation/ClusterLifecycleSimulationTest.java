@@ -47,8 +47,8 @@ class ClusterLifecycleSimulationTest {
 
     @Test
     void the_simulation_detects_formation_that_ignores_the_store() {
-        assertThat(run(5, ClusterLifecycleRun.StoreMode.SHARED, EnumSet.of(FormationRule.STORE), ALL_OF_DOWNING))
-                .hasValueSatisfying(broken -> assertThat(broken).contains("act for two clusters"));
+        assertThat(findFirstViolation(EnumSet.of(FormationRule.STORE), ALL_OF_DOWNING))
+                .contains("act for two clusters");
     }
 
     @Test

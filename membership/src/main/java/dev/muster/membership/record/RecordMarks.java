@@ -1,4 +1,4 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.record;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
@@ -50,7 +50,7 @@ public final class RecordMarks {
     }
 
     /** Returns the next revision, with a challenge added. */
-    static ClusterRecord challenge(ClusterRecord record, NodeId challenger) {
+    public static ClusterRecord challenge(ClusterRecord record, NodeId challenger) {
         List<NodeId> out = new ArrayList<>(record.out());
         out.add(new NodeId(HOST, CHALLENGE_PORT, challenger.uid()));
         return record.next(record.clusterId(), record.voters(), out);

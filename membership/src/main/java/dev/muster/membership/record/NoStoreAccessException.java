@@ -1,4 +1,4 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.record;
 
 /**
  * Fails a request for the cluster record on a node that has no store and reaches no member with one. Unlike an outage of

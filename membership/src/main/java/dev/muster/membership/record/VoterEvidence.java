@@ -1,4 +1,4 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.record;
 
 import dev.muster.membership.NodeId;
 import java.util.Collections;

@@ -1,29 +1,34 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.record;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Determines whether the cluster in the record is alive, for a node that is not part of it.
  *
  * <p>The node writes a challenge into the record and keeps reading it. A living member removes the challenge. If it
- * stays for {@link #MIN_WAIT}, every {@link RecordConfirmation} has expired, so the cluster holds no locks and may be
+ * stays for {@link #MIN_WAIT}, the members' confirmations have expired, so the cluster holds no locks and may be
  * replaced. The answer and the replacement are compare-and-set writes, so only one of them succeeds.
  *
  * <p>The wait starts over whenever this node fails to read the record, because the members may have had the same
  * outage. Not thread safe.
  */
 public final class RecordChallenge {
-    /** The validity of a confirmation, plus 10% for clock drift. */
-    public static final Duration MIN_WAIT = Duration.ofNanos(RecordConfirmation.VALIDITY_NANOS / 10 * 11);
+    /** How long a record without a challenge shows a member that its cluster has not been replaced. */
+    public static final Duration CONFIRMATION_VALIDITY = Duration.ofSeconds(10);
+
+    /**
+     * Outlasts a confirmation, and leaves a member time to replace a dead connection to the store. Neither period is a
+     * setting, because a challenger and the members that it cannot reach must agree on them.
+     */
+    public static final Duration MIN_WAIT = Duration.ofSeconds(15);
 
     /** A longer time between two replies means that this node was paused, possibly together with the members. */
-    private static final long MAX_REPLY_GAP_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long MAX_REPLY_GAP_NANOS = Duration.ofSeconds(5).toNanos();
 
-    private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long RETRY_DELAY_NANOS = Duration.ofSeconds(3).toNanos();
 
     private final NodeId self;
     private final long waitNanos;
