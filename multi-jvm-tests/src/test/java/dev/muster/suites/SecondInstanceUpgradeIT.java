@@ -3,6 +3,8 @@ package dev.muster.suites;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.record.RecordChallenge;
+import dev.muster.postgresql.PgBouncer;
+import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
@@ -13,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ServerSocket;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
@@ -50,6 +53,16 @@ class SecondInstanceUpgradeIT {
 
     @Nested
     class OnPostgresql extends PostgresqlFixture implements BesideLatest {}
+
+    /** A pooler hides the first node's statements behind those of its other clients. */
+    @Nested
+    class OnPgBouncer extends PostgresqlFixture implements BesideLatest {
+        @Override
+        String startOthers() {
+            PgBouncer.unavailableReason().ifPresent(Assumptions::abort);
+            return closeLater(PgBouncer.start(primary)).url(PostgresqlServer.databaseOf(primary.url()));
+        }
+    }
 
     interface BesideLatest {
         @Test

@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param kind how far the node has progressed toward membership
  * @param clusterId the node's cluster for {@link Kind#FORMING} and {@link Kind#MEMBER}, and 0 otherwise
  * @param lease the status of the node lease for {@link Kind#MEMBER}, and {@link LeaseStatus#UNKNOWN} otherwise
- * @param checksAddresses whether the node is a member that takes part in the {@link PredecessorCheck}
+ * @param checksAddresses whether the node takes part in the {@link PredecessorCheck}, which earlier releases do not
  */
 public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease, boolean checksAddresses) {
     /** The encoded size without the two optional bytes. */
@@ -83,6 +83,10 @@ public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease, bool
         this(kind, clusterId, lease, false);
     }
 
+    AdvertisedState withChecksAddresses(boolean isChecking) {
+        return new AdvertisedState(kind, clusterId, lease, isChecking);
+    }
+
     static AdvertisedState withoutCluster(Kind kind) {
         return new AdvertisedState(kind, 0, LeaseStatus.UNKNOWN);
     }
@@ -143,7 +147,7 @@ public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease, bool
                         kind,
                         clusterId,
                         kind == Kind.MEMBER ? parseLease(bytes) : LeaseStatus.UNKNOWN,
-                        kind == Kind.MEMBER && bytes.length > MIN_BYTES + 1 && bytes[MIN_BYTES + 1] == 1));
+                        bytes.length > MIN_BYTES + 1 && bytes[MIN_BYTES + 1] == 1));
             }
         }
         return Optional.empty();

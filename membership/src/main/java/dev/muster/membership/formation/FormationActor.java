@@ -250,6 +250,9 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     // Inputs from other nodes, SWIM and Pekko
 
     private Behavior<Command> onFrame(ControlFrame frame) {
+        if (dependencies.downing().hasClusterRecord()) {
+            protocol.onClusterRecorded();
+        }
         dependencies
                 .transport()
                 .decodeOrDrop(frame, dependencies.codec()::isFromSameCluster, dependencies.codec()::decode)

@@ -64,6 +64,7 @@ public final class FormationProtocol {
     private TargetCluster target = TargetCluster.NONE;
     private long nextTickNanos;
     private boolean isLeaving;
+    private boolean isClusterRecorded;
 
     /**
      * Creates the state machine for a node that has just started.
@@ -174,6 +175,11 @@ public final class FormationProtocol {
         }
     }
 
+    /** Notes that this node's cluster has a record, which a member without a store learns only from its peers. */
+    void onClusterRecorded() {
+        isClusterRecorded = true;
+    }
+
     /** Handles the proof that a {@link FormationOutput.CheckPredecessor} has found. */
     public List<FormationOutput> onPredecessorExited(long nowNanos, NodeId node) {
         predecessorCheck.onPredecessorExited(nowNanos, node);
@@ -262,7 +268,8 @@ public final class FormationProtocol {
 
     private void onAddressQuery(NodeId from, FormationMessage.AddressQuery query, List<FormationOutput> outputs) {
         if (stage == FormationStage.MEMBER && query.attemptId() == target.clusterId() && !members.isEmpty()) {
-            NodeId holder = predecessorCheck.findAddressHolder(from, members, recordedCluster.isRecordKept());
+            NodeId holder = predecessorCheck.findAddressHolder(
+                    from, members, recordedCluster.isRecordKept() || isClusterRecorded);
             outputs.add(new FormationOutput.Send(from, new FormationMessage.AddressReply(query.attemptId(), holder)));
         }
     }

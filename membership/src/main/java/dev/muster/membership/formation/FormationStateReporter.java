@@ -57,7 +57,8 @@ final class FormationStateReporter {
             FormationMessage.Maturity maturity,
             TargetCluster target,
             List<FormationOutput> outputs) {
-        AdvertisedState advertisedState = computeAdvertisedState(stage, maturity, target);
+        AdvertisedState advertisedState =
+                computeAdvertisedState(stage, maturity, target).withChecksAddresses(predecessorCheck.isEnabled());
         if (!advertisedState.equals(lastAdvertised)) {
             lastAdvertised = advertisedState;
             outputs.add(new FormationOutput.Advertise(advertisedState));
@@ -75,9 +76,7 @@ final class FormationStateReporter {
                 view.isSelfContactPoint() ? AdvertisedState.Kind.UNFORMED : AdvertisedState.Kind.JOINER;
         return switch (stage) {
             case FOUNDING, INVITED -> AdvertisedState.forming(target.clusterId());
-            case MEMBER ->
-                new AdvertisedState(
-                        AdvertisedState.Kind.MEMBER, target.clusterId(), lease, predecessorCheck.isEnabled());
+            case MEMBER -> AdvertisedState.member(target.clusterId(), lease);
             case OUT -> AdvertisedState.withoutCluster(AdvertisedState.Kind.OUT);
             case SEEKING, ATTEMPTING, JOINING ->
                 AdvertisedState.withoutCluster(

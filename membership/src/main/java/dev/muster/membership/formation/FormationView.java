@@ -2,6 +2,7 @@ package dev.muster.membership.formation;
 
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.record.ClusterIds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -211,6 +212,10 @@ final class FormationView {
     boolean checksAddresses(NodeId node) {
         AdvertisedState advertisedState = peers.get(node);
         return advertisedState != null && advertisedState.checksAddresses();
+    }
+
+    boolean hasPeerOfEarlierRelease() {
+        return peers.values().stream().anyMatch(peer -> !peer.checksAddresses());
     }
 
     Set<NodeId> peers() {

@@ -1,6 +1,7 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.record.ClusterIds;
 import java.util.SortedSet;
 
 /**

@@ -42,6 +42,7 @@ final class RecordedClusterTracker {
     private long lastRequestNanos;
     private boolean isChallengeConclusive;
     private boolean haveAllExited;
+    private boolean showsLife;
     private long allExitedSinceNanos;
     private long lastRevision;
     private String lastFailure = "";
@@ -82,9 +83,7 @@ final class RecordedClusterTracker {
         exitedVoters.addAll(evidence.exited());
         exitedVoters.retainAll(record.voters());
         challenge.onRecord(nowNanos, record);
-        if (evidence.showsLife()) {
-            challenge.restart();
-        }
+        lastRequestNanos = nowNanos; // Slow reads must leave a gap for a write.
         isRequestPending = false;
         lastFailure = "";
     }
@@ -179,6 +178,11 @@ final class RecordedClusterTracker {
             isReplaceableImmediately = true;
             return;
         }
+        // A restarted node of an earlier release uses the store too, and may be waiting for this one to form a cluster.
+        showsLife = evidence.showsLife() && !view.hasPeerOfEarlierRelease();
+        if (showsLife) {
+            challenge.restart();
+        }
         isReplaceableImmediately =
                 record.voters().isEmpty() && evidence.exited().containsAll(RecordMarks.formerMembers(record));
         possiblyLiveVoters = new TreeSet<>(record.voters());
@@ -260,11 +264,11 @@ final class RecordedClusterTracker {
         String voters = "[" + FormationAttempt.formatAddresses(List.copyOf(record.voters())) + "]";
         if (haveAllExited) {
             return "its members have stopped, and their leases are about to expire";
-        } else if (evidence.showsLife() && !RecordMarks.isAnswering(record)) {
+        } else if (showsLife && !RecordMarks.isAnswering(record)) {
             return "it appears to be running an earlier release at " + voters + ". Stop it, or join it by setting "
                     + "muster.host and muster.seeds. If it has crashed, close other programs that use the store and "
                     + "start again, or run: ./muster ctl cluster without";
-        } else if (challenge.wasAnswered() || evidence.showsLife()) {
+        } else if (challenge.wasAnswered() || showsLife) {
             return "it is running at " + voters + ", possibly on another host or in another container. To join it, "
                     + "set muster.host on all nodes to addresses at which they reach each other, and list them in "
                     + "muster.seeds. Otherwise, this node starts when that cluster has stopped";

@@ -5,6 +5,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.Witness;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.record.ActivityWitness;
+import dev.muster.membership.record.ClusterIds;
 import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.record.VoterEvidence;
 import java.net.InetAddress;
@@ -62,7 +63,10 @@ public final class ClusterRecordClient {
     public CompletionStage<ProbedRecord> probeMembers(ClusterRecord record) {
         boolean ignoresChallenges = !record.voters().isEmpty() && !RecordMarks.isAnswering(record);
         CompletionStage<Boolean> activity = ignoresChallenges && witness instanceof ActivityWitness observer
-                ? callWithTimeout(store -> observer.isEarlierReleaseActive(record))
+                ? CompletableFuture.supplyAsync(
+                                () -> fileLocks.existedBefore(ClusterIds.formedBy(record.clusterId())), probeExecutor)
+                        .thenCompose(mayShareLocks ->
+                                callWithTimeout(store -> observer.isEarlierReleaseActive(record, mayShareLocks)))
                 : CompletableFuture.completedFuture(false);
         return activity.thenApplyAsync(
                 isActive -> new ProbedRecord(record, collectEvidence(record, ignoresChallenges, isActive)),

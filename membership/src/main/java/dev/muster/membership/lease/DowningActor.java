@@ -120,6 +120,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     private ClusterRecord lastStoredRecord = ClusterRecord.NONE;
     private boolean isShuttingDown;
     private boolean wasUnconfirmed;
+    private boolean hasLoggedOtherCluster;
 
     private DowningActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
         super(context);
@@ -188,6 +189,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         if (setup.extension().hasUnleasedActors()) {
             downing.onUnleasedActorsStarted();
         }
+        setup.extension().setHasClusterRecord(downing.hasClusterRecord());
         logConfirmationChange();
         if (setup.isDryRun() && downing.hasObsoleteDecision(nowNanos())) {
             downing = downing.createReplacement(nowNanos());
@@ -412,7 +414,16 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
                             + "joining nodes cannot obtain a lease.");
         }
         lastStoredRecord = storedRecord;
-        return perform(downing.onStoreReply(nowNanos(), storedRecord));
+        perform(downing.onStoreReply(nowNanos(), storedRecord));
+        if (downing.isBlockedByOtherCluster() && !hasLoggedOtherCluster) {
+            hasLoggedOtherCluster = true;
+            OneLineLogger.of(getContext())
+                    .warn(
+                            "This node cannot serve while the store records another cluster, at {}. That cluster is "
+                                    + "replaced if it is dead. To join it instead, list its hosts in muster.seeds.",
+                            storedRecord.voters());
+        }
+        return this;
     }
 
     private Behavior<Command> readRecord() {

@@ -40,6 +40,7 @@ public final class DowningExtension implements Extension {
     private volatile long removedLeaseExpiryNanos = leaseExpiryNanos;
     private volatile long lockExpiryNanos = leaseExpiryNanos;
     private volatile boolean hasUnleasedActors;
+    private volatile boolean hasClusterRecord;
     private final CompletableFuture<Void> firstLease = new CompletableFuture<>();
     private final DecisionHistory decisions = new DecisionHistory();
     private final List<Consumer<Decision>> listeners = new CopyOnWriteArrayList<>();
@@ -76,6 +77,14 @@ public final class DowningExtension implements Extension {
     /** Returns whether this node may act and no other cluster can have replaced its own. */
     public boolean mayHoldLocks() {
         return !isLeaseRequired || lockExpiryNanos - System.nanoTime() > 0;
+    }
+
+    public boolean hasClusterRecord() {
+        return hasClusterRecord;
+    }
+
+    void setHasClusterRecord(boolean hasRecord) {
+        hasClusterRecord = hasRecord;
     }
 
     public NodeFileLocks fileLocks() {

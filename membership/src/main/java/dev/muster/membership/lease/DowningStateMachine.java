@@ -577,4 +577,13 @@ public final class DowningStateMachine {
     long lockExpiryNanos() {
         return recordUpdater.isConfirmed(holder.expiryNanos()) ? holder.expiryNanos() : confirmation.expiryNanos();
     }
+
+    boolean hasClusterRecord() {
+        return recordedVoters.hasRecord();
+    }
+
+    /** Returns whether this node is up, but cannot act because the record holds another cluster. */
+    boolean isBlockedByOtherCluster() {
+        return recordUpdater.isBlockedByOtherCluster() && picture.census().hasBeenUp(self);
+    }
 }

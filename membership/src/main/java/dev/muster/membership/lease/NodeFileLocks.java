@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -116,6 +117,19 @@ public final class NodeFileLocks {
         }
     }
 
+    /** Returns whether the lock file, which is never written to, was created before {@code time}. */
+    boolean existedBefore(Instant time) {
+        try {
+            return Files.getLastModifiedTime(lockFilePath()).toInstant().isBefore(time);
+        } catch (IOException missing) {
+            return false;
+        }
+    }
+
+    private Path lockFilePath() {
+        return directory.resolve("muster-" + System.getProperty("user.name") + ".lock");
+    }
+
     /** Drops what this node remembers about a removed member. */
     void forget(NodeId node) {
         seenLocked.remove(node);
@@ -142,7 +156,7 @@ public final class NodeFileLocks {
             if (!Files.isDirectory(directory)) {
                 Files.createDirectories(directory);
             }
-            Path path = directory.resolve("muster-" + System.getProperty("user.name") + ".lock");
+            Path path = lockFilePath();
             FileChannel channel = FileChannel.open(
                     path,
                     StandardOpenOption.CREATE,

@@ -9,7 +9,9 @@ import dev.muster.membership.record.VoterEvidence;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -23,6 +25,7 @@ class RecordedClusterTrackerTest {
     private static final VoterEvidence NO_EVIDENCE = VoterEvidence.ofExited(new TreeSet<>());
 
     private final RecordedClusterTracker tracker = new RecordedClusterTracker(A, LEASE, Set.of(), 0);
+    private final FormationView view = new FormationView(A, 0);
     private ClusterRecord stored = ClusterRecord.NONE;
     private VoterEvidence evidence = NO_EVIDENCE;
     private boolean isClusterAlive;
@@ -126,6 +129,16 @@ class RecordedClusterTrackerTest {
         assertThat(becomesReplaceableWithin(17)).isTrue();
     }
 
+    @Test
+    void a_restarted_node_of_an_earlier_release_does_not_count_as_life_of_its_former_cluster() {
+        store(false, EARLIER_A, new NodeId("b", 1, 9));
+        evidence = new VoterEvidence(new TreeSet<>(), new TreeSet<>(), true);
+
+        view.updatePeers(0, new TreeMap<>(Map.of(B, AdvertisedState.withoutCluster(AdvertisedState.Kind.UNFORMED))));
+
+        assertThat(becomesReplaceableWithin(17)).isTrue();
+    }
+
     private void store(boolean isAnswering, NodeId... voters) {
         stored = RecordMarks.reset(stored.next(7, new TreeSet<>(List.of(voters)), List.of()), isAnswering);
     }
@@ -136,7 +149,7 @@ class RecordedClusterTrackerTest {
         for (int second = 0; second < seconds; second++) {
             nowNanos += TimeUnit.SECONDS.toNanos(1);
             tracker.onRecordReceived(nowNanos, stored, evidence);
-            tracker.updateGoneVoters(nowNanos, new FormationView(A, 0), source);
+            tracker.updateGoneVoters(nowNanos, view, source);
             if (tracker.isReplaceable(nowNanos)) {
                 return true;
             }

@@ -16,10 +16,24 @@ public final class PostgresqlWitness implements ActivityWitness {
      * Releases that do not answer challenges poll the event log at least once a second, with a statement that later
      * releases do not use. An idle session may be that of a paused node, or one that a lost host or a pooler has left
      * open, so it counts for a limited time.
+     *
+     * <p>The server shows only each session's last statement, and behind a pooler the next client overwrites that. The
+     * query therefore takes a sample every millisecond for one poll interval. The function's argument is always null,
+     * but makes it run again for each sample.
      */
     private static final String FIND_EARLIER_RELEASE = """
-            SELECT pid FROM pg_stat_activity WHERE datname = current_database()
-            AND starts_with(query, ?) AND query_start > now() - interval '2 minutes'""";
+            WITH RECURSIVE sample(is_found) AS (
+                VALUES (false) UNION ALL
+                SELECT EXISTS (
+                    SELECT FROM pg_stat_get_activity(CASE WHEN is_found THEN 0 END) a JOIN pg_database d ON d.oid = a.datid
+                    WHERE datname = current_database() AND starts_with(query, ?)
+                        AND query_start > now() - interval '2 minutes')
+                FROM sample
+                WHERE NOT is_found AND clock_timestamp() < now() + ? * interval '1 millisecond'
+                    AND concat(pg_sleep(0.001), pg_stat_clear_snapshot()) = '')
+            SELECT bool_or(is_found) FROM sample""";
+
+    private static final long SAMPLING_MILLIS = 1_100;
 
     private final Database database;
     private final String clusterName;
@@ -57,11 +71,12 @@ public final class PostgresqlWitness implements ActivityWitness {
     }
 
     @Override
-    public CompletionStage<Boolean> isEarlierReleaseActive(ClusterRecord record) {
+    public CompletionStage<Boolean> isEarlierReleaseActive(ClusterRecord record, boolean mayShareLocks) {
         String poll = PostgresqlSchema.qualify(
                 "SELECT * FROM muster.advance_log(", database.settings().schema());
-        return database.control()
-                .run(session -> !session.list(FIND_EARLIER_RELEASE, List.of(poll), row -> row.getInt(1))
-                        .isEmpty());
+        long millis = Math.min(SAMPLING_MILLIS, database.settings().timeout().toMillis() / 2);
+        return database.reads()
+                .run(session -> session.list(FIND_EARLIER_RELEASE, List.of(poll, millis), row -> row.getBoolean(1))
+                        .get(0));
     }
 }

@@ -86,7 +86,7 @@ public final class RelayedWitness implements ActivityWitness {
 
     /** This node cannot observe the store, so it leaves the replacement of such a cluster to the members that can. */
     @Override
-    public CompletionStage<Boolean> isEarlierReleaseActive(ClusterRecord record) {
+    public CompletionStage<Boolean> isEarlierReleaseActive(ClusterRecord record, boolean mayShareLocks) {
         return CompletableFuture.completedFuture(true);
     }
 

@@ -34,6 +34,8 @@ import org.slf4j.Logger;
 public final class Database implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Database.class);
     private static final Duration EXPIRY_INTERVAL = Duration.ofMillis(250);
+    /** A dead connection must not keep this node from answering a challenge of the cluster record, whatever the timeout. */
+    private static final Duration MAX_CONTROL_WAIT = Duration.ofSeconds(9);
 
     private final PostgresqlSettings settings;
     private final Runnable onUnknownOutcome;
@@ -44,6 +46,7 @@ public final class Database implements AutoCloseable {
     private final RequestQueue reads;
     private final RequestQueue cleanup;
     private final RequestQueue control;
+    private final Worker controlWorker;
     private final AtomicLong timeouts = new AtomicLong();
     private final AtomicReference<@Nullable StoreFault> loss = new AtomicReference<>();
     private final CompletableFuture<StoreFault> writesLost = new CompletableFuture<>();
@@ -66,6 +69,7 @@ public final class Database implements AutoCloseable {
         this.reads = addGroup("reader", 2);
         this.cleanup = addGroup("cleanup", 1);
         this.control = addGroup("control", 1);
+        this.controlWorker = workers.get(workers.size() - 1);
     }
 
     /**
@@ -271,6 +275,7 @@ public final class Database implements AutoCloseable {
                                 + " s; check the server's load and its synchronous standby"));
         workers.forEach(
                 worker -> worker.abortIfStuck(nowNanos, settings.timeout().plusSeconds(1)));
+        controlWorker.abortIfStuck(nowNanos, MAX_CONTROL_WAIT);
         onFaultChanged();
     }
 

@@ -1,4 +1,4 @@
-package dev.muster.membership.formation;
+package dev.muster.membership.record;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,5 +1,6 @@
-package dev.muster.membership.formation;
+package dev.muster.membership.record;
 
+import java.time.Instant;
 import java.util.random.RandomGenerator;
 
 /**
@@ -14,7 +15,7 @@ import java.util.random.RandomGenerator;
  * unless its first 12 bits happen to be ones. If a founder's clock was wrong, the younger cluster may count as the
  * older one, but all nodes still agree.
  */
-final class ClusterIds {
+public final class ClusterIds {
     private static final int RANDOM_BITS = 20;
     private static final long MARKER = 0xFFFL << 52;
     private static final long MAX_SECONDS = 0xFFFF_FFFFL;
@@ -22,13 +23,19 @@ final class ClusterIds {
     private ClusterIds() {}
 
     /** Returns a new id for a cluster formed at the given time. The id is never 0. */
-    static long generate(long epochSeconds, RandomGenerator random) {
+    public static long generate(long epochSeconds, RandomGenerator random) {
         long seconds = Math.min(MAX_SECONDS, Math.max(0, epochSeconds));
         return MARKER | seconds << RANDOM_BITS | random.nextLong() >>> (Long.SIZE - RANDOM_BITS);
     }
 
     /** Returns whether the first cluster was formed before the second, according to their ids. */
-    static boolean isOlder(long clusterId, long otherClusterId) {
+    public static boolean isOlder(long clusterId, long otherClusterId) {
         return Long.compareUnsigned(clusterId, otherClusterId) < 0;
+    }
+
+    /** Returns the end of the second in which a cluster was formed, or the epoch for an id without a time. */
+    public static Instant formedBy(long clusterId) {
+        return Instant.ofEpochSecond(
+                (clusterId & MARKER) == MARKER ? (clusterId >>> RANDOM_BITS & MAX_SECONDS) + 1 : 0);
     }
 }
