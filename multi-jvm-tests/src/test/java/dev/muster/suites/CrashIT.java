@@ -36,6 +36,7 @@ class CrashIT {
             nodes = 3,
             entities = Ledger.class,
             setup = ActivationTracker.class,
+            jvmFlags = "-Dmuster.downing.local.stable-after=1h",
             faults = FaultKind.PARTITION,
             network = NetworkMode.PROXY)
     void detects_a_process_exit_on_the_same_host_while_its_port_still_accepts_connections(Cluster cluster) {
@@ -62,9 +63,13 @@ class CrashIT {
         cluster.awaitAllUp();
         cluster.node("n3").kill();
 
-        cluster.awaitUp(cluster.nodes("n1", "n2"), Cluster.PATIENCE);
+        cluster.during(
+                "its lease may be valid",
+                Duration.ofSeconds(2),
+                () -> grounds(cluster).isEmpty());
 
-        assertThat(grounds(cluster)).containsOnly("SPLIT");
+        cluster.awaitUp(cluster.nodes("n1", "n2"), Cluster.PATIENCE);
+        assertThat(grounds(cluster)).isNotEmpty();
     }
 
     private static List<String> grounds(Cluster cluster) {

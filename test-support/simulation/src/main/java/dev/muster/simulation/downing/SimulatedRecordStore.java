@@ -44,8 +44,13 @@ final class SimulatedRecordStore {
 
     /** Replaces the random outages with one period in which no node reaches the store. */
     void setOutage(long fromNanos, long untilNanos) {
+        setOutage(fromNanos, untilNanos, -1);
+    }
+
+    /** Replaces the random outages with one for the addresses in a bit mask. */
+    void setOutage(long fromNanos, long untilNanos, long addresses) {
         outages.clear();
-        outages.add(new StoreOutage(fromNanos, untilNanos, -1));
+        outages.add(new StoreOutage(fromNanos, untilNanos, addresses));
     }
 
     /** Stops delaying requests and losing replies. */

@@ -191,6 +191,42 @@ final class MajorityLossRun {
         });
     }
 
+    /**
+     * Cuts off the joiners from the store and from the only contact point, which restarts and replaces their cluster.
+     * In half of the runs, it then leaves and starts again. They must never hold a lock again.
+     */
+    Optional<String> replaceClusterWithoutStore() {
+        world.recordStore.makeReliable();
+        return world.runAndCatchViolation(() -> {
+            world.startNodesAtFreeAddresses();
+            formCluster();
+            List<SimulatedDowningNode> replaced = world.runningNodes();
+            SimulatedDowningNode contact = replaced.remove(0);
+            Effect cut = new Effect.Partition(
+                    List.of(contact.name),
+                    replaced.stream().map(node -> node.name).toList());
+            FaultPlanExecutor.schedulePlan(
+                    new FaultPlan(List.of(new Fault(0, cut, 70 * SECOND))), world.network, world);
+            long nowNanos = world.network.nowNanos();
+            world.recordStore.setOutage(nowNanos + random.nextLong(20 * SECOND), nowNanos + 60 * SECOND, ~1L);
+            world.terminateAndRestart(contact);
+            world.network.runFor(50 * SECOND);
+            SimulatedDowningNode founder = world.findNodeAt(0)
+                    .filter(SimulatedDowningNode::mayHoldLocks)
+                    .orElseThrow();
+            if (random.nextBoolean()) {
+                founder.leave();
+            }
+            for (int step = 0; step < 150; step++) {
+                world.network.runFor(SECOND / 10);
+                if (replaced.stream().anyMatch(SimulatedDowningNode::mayHoldLocks)) {
+                    throw new DowningViolationException("a replaced cluster holds locks" + world.runningNodes());
+                }
+            }
+            world.runUntilRecovered();
+        });
+    }
+
     private void scheduleNetworkFaults(List<SimulatedDowningNode> spared, long untilKillNanos) {
         List<String> names = IntStream.range(0, world.plan.addressCount())
                 .mapToObj(NodeTable::hostName)

@@ -138,6 +138,19 @@ class MajorityLossTest {
                 .hasValueSatisfying(violation -> assertThat(violation).contains("no member has a replica"));
     }
 
+    @Test
+    @Tag("slow")
+    void a_cluster_that_is_cut_off_from_the_store_and_a_founder_loses_its_locks_first() {
+        assertThat(findViolation(100, seed -> new MajorityLossRun(seed, 3, 2, NONE).replaceClusterWithoutStore()))
+                .isEmpty();
+    }
+
+    @Test
+    void the_simulation_detects_locks_that_outlast_a_challenge() {
+        assertThat(new MajorityLossRun(1, 3, 2, EnumSet.of(DowningRule.CONFIRM_RECORD)).replaceClusterWithoutStore())
+                .hasValueSatisfying(violation -> assertThat(violation).contains("act for two clusters"));
+    }
+
     private static void requireSound(int seeds) {
         int continued = 0;
         for (long seed = 1; seed <= seeds; seed++) {

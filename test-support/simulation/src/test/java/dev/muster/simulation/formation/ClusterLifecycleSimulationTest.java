@@ -75,10 +75,10 @@ class ClusterLifecycleSimulationTest {
     }
 
     @Tag("slow")
-    @ParameterizedTest
-    @CsvSource({"ANSWER_CHALLENGES", "CONFIRM_RECORD"})
-    void the_simulation_detects_members_that_ignore_a_challenge(DowningRule rule) {
-        assertThat(findFirstViolation(ALL, EnumSet.of(rule))).contains("act for two clusters");
+    @Test
+    void the_simulation_detects_members_that_ignore_a_challenge() {
+        assertThat(findFirstViolation(ALL, EnumSet.of(DowningRule.ANSWER_CHALLENGES)))
+                .contains("act for two clusters");
     }
 
     private static String findFirstViolation(Set<FormationRule> off, Set<DowningRule> offInDowning) {
