@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.NodeLease;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.coordination.Lock;
 import dev.muster.runtime.shutdown.ResourceStack;
@@ -29,6 +30,8 @@ class SecondInstanceTest {
 
     private final ResourceStack resources = new ResourceStack();
     private String url;
+    private String routedUrl;
+    private int boundPort;
     private Relay storeRoute;
     private Node first;
     private Lock lock;
@@ -38,11 +41,13 @@ class SecondInstanceTest {
         PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
         PostgresqlServer server = PostgresqlServer.shared();
         url = server.createDatabase();
+        boundPort = NodeStartTest.freePort();
         storeRoute = resources.add(Relay.between(0, server.port()));
-        first = resources.add(instance(url.replace(":" + server.port(), ":" + storeRoute.port()))
+        routedUrl = url.replace(":" + server.port(), ":" + storeRoute.port());
+        first = resources.add(instance(routedUrl)
                 .host("127.0.0.1")
                 .port(NodeStartTest.freePort())
-                .bind("127.0.0.1", NodeStartTest.freePort())
+                .bind("127.0.0.1", boundPort)
                 .start());
         lock = first.locks().acquire("bills", PATIENCE);
         System.setProperty(LOCK_DIRECTORY, directory.toString());
@@ -83,6 +88,25 @@ class SecondInstanceTest {
         await().atMost(PATIENCE)
                 .failFast(lock::isHeld)
                 .until(() -> first.system().whenTerminated().isCompleted());
+    }
+
+    @Test
+    @Tag("slow")
+    void a_node_without_a_lease_or_the_store_gives_way_to_one_that_reaches_the_store() throws IOException {
+        resources.add(Relay.between(first.self().node().port(), boundPort));
+        System.setProperty(JOIN_TIMEOUT, "120s");
+        ConfigFactory.invalidateCaches();
+        int peerPort = NodeStartTest.freePort();
+        String[] seeds = {first.self().node().address(), "127.0.0.1:" + peerPort};
+        Node peer =
+                resources.add(instance(routedUrl).port(peerPort).seeds(seeds).start());
+        storeRoute.close();
+        peer.close();
+
+        Node successor = resources.add(instance(url).port(peerPort).seeds(seeds).start());
+
+        assertThat(successor.entity(Tally.class, "a").await(new Tally.Add(1))).isEqualTo(1);
+        assertThat(NodeLease.of(first.system()).isValid()).isFalse();
     }
 
     private static Node.Builder instance(String url) {

@@ -76,7 +76,8 @@ public record DowningSettings(
 
     /** Returns how long a node may run without a lease if some of its actors do not check the lease. */
     Duration unleasedActorTimeout() {
-        return lease.multipliedBy(LEASES_UNTIL_UNLEASED_ACTORS_STOP);
+        return lease.multipliedBy(LEASES_UNTIL_UNLEASED_ACTORS_STOP)
+                .plus(stableAfter.compareTo(lease) > 0 ? stableAfter.minus(lease) : Duration.ZERO);
     }
 
     Duration renewInterval() {

@@ -15,7 +15,9 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -165,7 +167,17 @@ public final class NodeFileLocks {
                     LinkOption.NOFOLLOW_LINKS);
             file = new LockFile(channel, new LockRegister(path), new HashMap<>());
             OPEN_FILES.put(directory, file);
+            keepReachable(channel);
         }
         return file;
+    }
+
+    /**
+     * Has the JDK's timer hold on to the channel. After a redeployment, this class can be unloaded, and closing its
+     * channel would release the locks that the new deployment holds in the same process.
+     */
+    private static void keepReachable(FileChannel channel) {
+        CompletableFuture<FileChannel> unused =
+                new CompletableFuture<FileChannel>().completeOnTimeout(channel, 100 * 365, TimeUnit.DAYS);
     }
 }

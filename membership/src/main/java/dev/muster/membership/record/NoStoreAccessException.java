@@ -1,8 +1,8 @@
 package dev.muster.membership.record;
 
 /**
- * Fails a request for the cluster record on a node that has no store and reaches no member with one. Unlike an outage of
- * the store, this is no reason to keep running without a lease, because the cluster may have removed the node.
+ * Fails a request for the cluster record on a node that reaches the store neither itself nor through a member, while
+ * there is no sign of a general outage. Unlike an outage, this is no reason to keep running without a lease.
  */
 public final class NoStoreAccessException extends IllegalStateException {
     private static final long serialVersionUID = 1;

@@ -128,10 +128,11 @@ public final class ClusterJoiner {
     private FormationStatus startFormation(FormationSettings formation) {
         Witness witness = null;
         if (hasJournal) {
-            witness = NodeStore.open(system).witness(settings.clusterName());
-            RelayedWitness.serve(system.classicSystem(), witness);
+            Witness store = NodeStore.open(system).witness(settings.clusterName());
+            RelayedWitness.serve(system.classicSystem(), store);
+            witness = RelayedWitness.asFallbackFor(system.classicSystem(), store);
         } else if (onlyCalls) {
-            witness = new RelayedWitness(system.classicSystem());
+            witness = new RelayedWitness(system.classicSystem(), false);
         }
         return FormationLauncher.start(
                 (ExtendedActorSystem) system.classicSystem(), formation, this::awaitCompatibleMembers, witness);

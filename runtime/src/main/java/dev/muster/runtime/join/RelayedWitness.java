@@ -17,6 +17,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -24,9 +25,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.cluster.Cluster;
@@ -57,10 +60,17 @@ public final class RelayedWitness implements ActivityWitness {
     private static final byte[] FAILED = new byte[0];
 
     private final ActorSystem system;
+    private final boolean hasOwnStore;
     private final AtomicBoolean hasBeenRead = new AtomicBoolean();
 
-    RelayedWitness(ActorSystem system) {
+    RelayedWitness(ActorSystem system, boolean hasOwnStore) {
+        this.hasOwnStore = hasOwnStore;
         this.system = system;
+    }
+
+    /** Returns access to this node's own store that falls back on the other members. */
+    static Witness asFallbackFor(ActorSystem system, Witness store) {
+        return new FallbackWitness(store, new RelayedWitness(system, true));
     }
 
     /** Starts relaying the requests of other members to this node's store. */
@@ -75,7 +85,8 @@ public final class RelayedWitness implements ActivityWitness {
      */
     @Override
     public CompletionStage<ClusterRecord> read() {
-        boolean isFormation = !hasBeenRead.getAndSet(true) && findRelays().isEmpty();
+        boolean isFormation =
+                !hasOwnStore && !hasBeenRead.getAndSet(true) && findRelays().isEmpty();
         return isFormation ? CompletableFuture.completedFuture(ClusterRecord.UNKEPT) : askAnyRelay(READ);
     }
 
@@ -91,8 +102,8 @@ public final class RelayedWitness implements ActivityWitness {
     }
 
     /**
-     * Also returns a member that has been restarted. Its successor relays requests before it joins, and cannot join
-     * until this node has removed the member, which may take a write.
+     * For a node that hosts nothing, this includes a member that has been restarted. Its successor relays requests
+     * before it joins, and cannot join until this node has removed the member, which may take a write.
      */
     private List<Member> findRelays() {
         CurrentClusterState state = Cluster.get(system).state();
@@ -100,8 +111,9 @@ public final class RelayedWitness implements ActivityWitness {
         List<Member> relays = new ArrayList<>();
         for (Member member : state.getMembers()) {
             if (member.hasRole(ROLE)
+                    && !member.address().equals(Cluster.get(system).selfAddress())
                     && !member.status().equals(MemberStatus.down())
-                    && (!unreachable.contains(member) || hasSuccessor(member))) {
+                    && (hasSuccessor(member) ? !hasOwnStore : !unreachable.contains(member))) {
                 relays.add(member);
             }
         }
@@ -110,10 +122,13 @@ public final class RelayedWitness implements ActivityWitness {
 
     private boolean hasSuccessor(Member member) {
         NodeId node = MembershipView.toNodeId(member.uniqueAddress());
+        return livePeers().anyMatch(peer -> peer.contactPoint().equals(node.contactPoint()) && !peer.equals(node));
+    }
+
+    private Stream<NodeId> livePeers() {
         return SwimExtension.get(system).health().peers().stream()
-                .anyMatch(peer -> peer.liveness() == PeerHealth.Liveness.ALIVE
-                        && peer.node().contactPoint().equals(node.contactPoint())
-                        && !peer.node().equals(node));
+                .filter(peer -> peer.liveness() == PeerHealth.Liveness.ALIVE)
+                .map(PeerHealth::node);
     }
 
     private CompletionStage<ClusterRecord> askAnyRelay(byte[] request) {
@@ -121,13 +136,32 @@ public final class RelayedWitness implements ActivityWitness {
         if (relays.isEmpty()) {
             return CompletableFuture.failedFuture(new NoStoreAccessException());
         }
-        Member relay = relays.get(ThreadLocalRandom.current().nextInt(relays.size()));
-        return Patterns.ask(system.actorSelection(relay.address() + "/system/" + ACTOR_NAME), request, TIMEOUT)
+        return ask(
+                relays.get(ThreadLocalRandom.current().nextInt(relays.size())).address(), request);
+    }
+
+    /** Returns whether a randomly chosen live node that is not a member can read the record. The stage never fails. */
+    CompletionStage<Boolean> doesOutsiderReachStore() {
+        Cluster cluster = Cluster.get(system);
+        Set<NodeId> members = new HashSet<>();
+        cluster.state().getMembers().forEach(member -> members.add(MembershipView.toNodeId(member.uniqueAddress())));
+        List<NodeId> outsiders =
+                livePeers().filter(node -> !members.contains(node)).toList();
+        if (members.isEmpty() || outsiders.isEmpty()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        NodeId node = outsiders.get(ThreadLocalRandom.current().nextInt(outsiders.size()));
+        Address address = new Address(cluster.selfAddress().protocol(), system.name(), node.host(), node.port());
+        return ask(address, READ).handle((record, failure) -> failure == null);
+    }
+
+    private CompletionStage<ClusterRecord> ask(Address relay, byte[] request) {
+        return Patterns.ask(system.actorSelection(relay + "/system/" + ACTOR_NAME), request, TIMEOUT)
                 .thenApply(reply -> {
                     if (reply instanceof byte[] bytes && bytes.length > 0) {
                         return decode(bytes);
                     }
-                    throw new IllegalStateException(relay.address().hostPort() + " failed to reach its store");
+                    throw new IllegalStateException(relay.hostPort() + " failed to reach its store");
                 });
     }
 

@@ -1,0 +1,51 @@
+package dev.muster.runtime.join;
+
+import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.Witness;
+import dev.muster.membership.record.ActivityWitness;
+import dev.muster.membership.record.NoStoreAccessException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Sends a request for the cluster record through another member as well, if this node's store fails or is slow.
+ * Repeating a compare-and-set is harmless.
+ *
+ * <p>A node that is not a member yet may use a copy of the store, so its record cannot be trusted. If only such a node
+ * reaches a store, the request fails with {@link NoStoreAccessException}. Without a lease, this node then gives way
+ * instead of waiting for its store, since it can neither serve nor admit the other. Thread safe.
+ */
+record FallbackWitness(Witness own, RelayedWitness relayed) implements ActivityWitness {
+    private static final long FALLBACK_DELAY_MILLIS = 1_000;
+
+    @Override
+    public CompletionStage<ClusterRecord> read() {
+        return call(Witness::read);
+    }
+
+    @Override
+    public CompletionStage<ClusterRecord> replace(ClusterRecord next) {
+        return call(witness -> witness.replace(next));
+    }
+
+    @Override
+    public CompletionStage<Boolean> isEarlierReleaseActive(ClusterRecord record, boolean mayShareLocks) {
+        return own instanceof ActivityWitness observer
+                ? observer.isEarlierReleaseActive(record, mayShareLocks)
+                : CompletableFuture.completedFuture(false);
+    }
+
+    private CompletionStage<ClusterRecord> call(Function<Witness, CompletionStage<ClusterRecord>> request) {
+        CompletableFuture<ClusterRecord> direct = request.apply(own).toCompletableFuture();
+        CompletableFuture<ClusterRecord> result = direct.copy()
+                .orTimeout(FALLBACK_DELAY_MILLIS, TimeUnit.MILLISECONDS)
+                .exceptionallyCompose(failure -> request.apply(relayed))
+                .exceptionallyCompose(failure -> relayed.doesOutsiderReachStore()
+                        .thenCompose(isAlone ->
+                                isAlone ? CompletableFuture.failedFuture(new NoStoreAccessException()) : direct));
+        CompletableFuture<Void> unused = direct.thenAccept(result::complete);
+        return result;
+    }
+}
