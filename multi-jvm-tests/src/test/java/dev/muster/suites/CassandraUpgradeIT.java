@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The current code opens keyspaces that former releases created, and serves beside nodes of
- * {@link FormerMuster#WITH_WORKFLOWS}. Only the former release may create tables, so these tests fail if the current code needs
- * a schema change.
+ * {@link FormerMuster#WITH_WORKFLOWS}. Only the former release may create tables, so these tests fail if the current
+ * code needs a schema change.
  */
 @Tag("slow")
 class CassandraUpgradeIT {

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Copies the SQLite store of a killed node of {@link FormerMuster#WITH_WORKFLOWS} to PostgreSQL, with work in flight. */
+/**
+ * Copies the SQLite store of a killed node of {@link FormerMuster#WITH_WORKFLOWS} to PostgreSQL, with work in flight.
+ */
 @Tag("slow")
 class MoveToPostgresqlIT {
     /** Once this file exists, starting nodes use the database whose URL it contains. */

@@ -38,7 +38,7 @@ public record Decision(
         REMOVED,
         /**
          * The deciding node downs itself because it has had no lease for too long, even though it does not appear to be
-         * on a losing side. The limit is ten lease periods or {@code give-up-after}, whichever is longer.
+         * on a losing side. The limit is at least ten lease periods or {@code give-up-after}, whichever is longer.
          */
         NO_LEASE
     }

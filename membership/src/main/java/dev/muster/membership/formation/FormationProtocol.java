@@ -112,8 +112,8 @@ public final class FormationProtocol {
     }
 
     /**
-     * Makes joiners wait for the removal of their predecessors; see {@link PredecessorCheck}. Call this before the first
-     * input if node leases are enforced. Any other downing relies on Pekko to remove a restarted member.
+     * Makes joiners wait for the removal of their predecessors; see {@link PredecessorCheck}. Call this before the
+     * first input if node leases are enforced. Any other downing relies on Pekko to remove a restarted member.
      */
     public void enablePredecessorCheck() {
         // Planted bug (simulation only): with the rule disabled, a join removes the member that has the same address.

@@ -105,8 +105,8 @@ final class PredecessorCheck {
     /**
      * Returns the member that keeps {@code joiner} from joining, or the joiner if there is none.
      *
-     * <p>Survivors without a cluster record cannot evict a dead half or majority. They leave the removal to Pekko if the exit is
-     * proved and no shard allocation can be lost.
+     * <p>Survivors without a cluster record cannot evict a dead half or majority. They leave the removal to Pekko if
+     * the exit is proved and no shard allocation can be lost.
      */
     NodeId findAddressHolder(NodeId joiner, SortedSet<NodeId> members, boolean hasStore) {
         boolean mayPekkoRemove = !hasStore && members.size() <= MAX_FULLY_REPLICATED_MEMBERS;

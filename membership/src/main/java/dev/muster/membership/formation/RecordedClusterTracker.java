@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The recorded cluster may be replaced if it does not answer a {@link RecordChallenge}. If all of its voters have
  * left or are proven to have exited, it is enough to wait for the leases of former members to expire.
  *
- * <p>Earlier releases do not answer challenges, so their silence is not enough. At least half of such a cluster's voters
- * must also appear to be gone: another node has the address, the address is local and its port is closed, or DNS
+ * <p>Earlier releases do not answer challenges, so their silence is not enough. At least half of such a cluster's
+ * voters must also appear to be gone: another node has the address, the address is local and its port is closed, or DNS
  * discovery no longer returns it.
  */
 final class RecordedClusterTracker {

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps the cluster record in the store up to date with the membership. It also evicts members from the record, to
  * break a tie between two halves of the voters or to continue after the death of a majority. It reads the record often
- * enough to keep the {@link RecordConfirmation} valid, and cancels any challenge that it finds. It has at most one store
- * request in flight, and sends none until it has received a first record. Not thread safe.
+ * enough to keep the {@link RecordConfirmation} valid, and cancels any challenge that it finds. It has at most one
+ * store request in flight, and sends none until it has received a first record. Not thread safe.
  */
 final class ClusterRecordUpdater {
     /** A node without a lease may have been evicted, so it reads the record once per this many renewal intervals. */
@@ -120,8 +120,8 @@ final class ClusterRecordUpdater {
     }
 
     /**
-     * Returns whether the record is free for this cluster or shares a node with it. One shared node is enough, because a
-     * node is only ever a member of one cluster. A record without voters is free, unless a cluster that has replaced
+     * Returns whether the record is free for this cluster or shares a node with it. One shared node is enough, because
+     * a node is only ever a member of one cluster. A record without voters is free, unless a cluster that has replaced
      * this one left it behind.
      */
     boolean belongsToThisCluster(ClusterRecord storedRecord, Census census) {

@@ -25,7 +25,7 @@ final class DowningCandidates {
      * Broken links must be stable for this many times {@code stable-after}. Pekko's gossip can still report a member as
      * unreachable for a while after SWIM has seen it recover, which looks like a broken link.
      */
-    private static final int BROKEN_LINK_STABILITY_FACTOR = 3;
+    static final int BROKEN_LINK_STABILITY_FACTOR = 3;
 
     /**
      * The number of members that keep liveness connections. If two of them die together, the third is first in line and

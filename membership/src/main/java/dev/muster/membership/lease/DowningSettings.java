@@ -19,8 +19,8 @@ import java.time.Duration;
  * @param giveUpAfter how long a node on the losing side waits for the partition to heal before it downs itself. Waiting
  *     is safe because the node has no lease. The value is zero if the node hosts actors that do not check the lease,
  *     since it must then stop at once. The default is 5 s (local), 20 s (lan) or 60 s (wan)
- * @param isLeaseEnforced whether a node stops acting when its lease expires. If not, only a removal margin separates the
- *     two sides of a partition
+ * @param isLeaseEnforced whether a node stops acting when its lease expires. If not, only a removal margin separates
+ *     the two sides of a partition
  */
 public record DowningSettings(
         Strategy strategy,
@@ -76,8 +76,14 @@ public record DowningSettings(
 
     /** Returns how long a node may run without a lease if some of its actors do not check the lease. */
     Duration unleasedActorTimeout() {
-        return lease.multipliedBy(LEASES_UNTIL_UNLEASED_ACTORS_STOP)
-                .plus(stableAfter.compareTo(lease) > 0 ? stableAfter.minus(lease) : Duration.ZERO);
+        return lease.multipliedBy(LEASES_UNTIL_UNLEASED_ACTORS_STOP).plus(extraDecisionTime());
+    }
+
+    /** Returns how much longer a decision can take because {@code stableAfter} exceeds the lease. */
+    Duration extraDecisionTime() {
+        return stableAfter.compareTo(lease) > 0
+                ? stableAfter.minus(lease).multipliedBy(DowningCandidates.BROKEN_LINK_STABILITY_FACTOR)
+                : Duration.ZERO;
     }
 
     Duration renewInterval() {

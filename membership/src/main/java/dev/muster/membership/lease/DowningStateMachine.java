@@ -121,8 +121,8 @@ public final class DowningStateMachine {
     }
 
     /**
-     * Numbers the renewals from a start that depends on this node's uid. Call this before the first input. A vote is sent
-     * to an address, so one for another node at this address could otherwise be taken for a grant.
+     * Numbers the renewals from a start that depends on this node's uid. Call this before the first input. A vote is
+     * sent to an address, so one for another node at this address could otherwise be taken for a grant.
      */
     public void useOwnRenewalNumbers() {
         renewalNumber = (self.uid() * UID_MULTIPLIER) >>> (Long.SIZE - RENEWAL_START_BITS);

@@ -10,8 +10,8 @@ import java.util.TreeSet;
 
 /**
  * Tracks signs that a member's process may have exited: a closed or refused connection, or another node at its address.
- * A firewall, a proxy or a cloned machine gives the same signs, so a hint never shortens a lease. It only saves the wait
- * for the failure detector, once the member has stopped renewing for a whole lease period. Not thread safe.
+ * A firewall, a proxy or a cloned machine gives the same signs, so a hint never shortens a lease. It only saves the
+ * wait for the failure detector, once the member has stopped renewing for a whole lease period. Not thread safe.
  */
 final class ExitHints {
     private final DowningSettings settings;

@@ -331,8 +331,10 @@ final class LeaseHolder {
         SelfDowningTimer(DowningSettings settings, long nowNanos) {
             this.maxStepNanos = settings.renewInterval().toNanos();
             this.losingSideTimeoutNanos = settings.giveUpAfter().toNanos();
-            this.maxTimeoutNanos =
-                    Math.max(losingSideTimeoutNanos, settings.lease().toNanos() * MAX_LEASE_PERIODS);
+            this.maxTimeoutNanos = Math.max(
+                    losingSideTimeoutNanos,
+                    settings.lease().toNanos() * MAX_LEASE_PERIODS
+                            + settings.extraDecisionTime().toNanos());
             this.unleasedActorTimeoutNanos = settings.unleasedActorTimeout().toNanos();
             this.lastCheckNanos = nowNanos;
         }

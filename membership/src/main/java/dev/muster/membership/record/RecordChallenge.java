@@ -61,7 +61,9 @@ public final class RecordChallenge {
         isWatching = false;
     }
 
-    /** Returns the record to write if a challenge is due. An answered one is repeated, since the cluster may still die. */
+    /**
+     * Returns the record to write if a challenge is due. An answered one is repeated, since the cluster may still die.
+     */
     public Optional<ClusterRecord> nextWrite(long nowNanos) {
         boolean isDue = isWatching
                 && !RecordMarks.isChallenged(record)

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.record.RecordMarks;
+import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -199,6 +200,23 @@ class RecordConfirmationTest {
         node.look("{A, B} | {C, Dx}");
 
         assertThat(downs(node.run(4_000))).containsExactly("SPLIT C");
+    }
+
+    @Test
+    void a_half_with_a_long_stability_period_lives_to_break_the_tie() {
+        DowningSettings lan = DowningSettings.lan();
+        node.downing = new DowningStateMachine(
+                A,
+                new DowningSettings(
+                        lan.strategy(), Duration.ofSeconds(40), lan.lease(), lan.guard(), lan.giveUpAfter()),
+                node.now());
+        node.startRecordedCluster("{A, B}");
+        node.downing.onUnleasedActorsStarted();
+        node.voting.clear();
+
+        node.look("{A} | {B}");
+
+        assertThat(downs(node.run(130_000))).containsExactly("SPLIT B");
     }
 
     private void loseHalfAndStore() {

@@ -50,8 +50,8 @@ public final class Checks {
     }
 
     /**
-     * Checks that no two holders of a lock overlap, whatever their fencing tokens. A grant counts as held from its first
-     * to its last {@link Event.LockHeld} observation, so an overlap outside those times is not detected.
+     * Checks that no two holders of a lock overlap, whatever their fencing tokens. A grant counts as held from its
+     * first to its last {@link Event.LockHeld} observation, so an overlap outside those times is not detected.
      */
     public static Verdict exclusiveLocks(Transcript transcript) {
         return checkIfComplete(transcript, LockOverlapChecker.CHECK_NAME, () -> LockOverlapChecker.check(transcript));

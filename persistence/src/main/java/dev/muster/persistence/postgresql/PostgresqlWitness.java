@@ -25,7 +25,8 @@ public final class PostgresqlWitness implements ActivityWitness {
             WITH RECURSIVE sample(is_found) AS (
                 VALUES (false) UNION ALL
                 SELECT EXISTS (
-                    SELECT FROM pg_stat_get_activity(CASE WHEN is_found THEN 0 END) a JOIN pg_database d ON d.oid = a.datid
+                    SELECT FROM pg_stat_get_activity(CASE WHEN is_found THEN 0 END) a
+                    JOIN pg_database d ON d.oid = a.datid
                     WHERE datname = current_database() AND starts_with(query, ?)
                         AND query_start > now() - interval '2 minutes')
                 FROM sample

@@ -93,8 +93,8 @@ public final class SqliteWitness implements ActivityWitness, AutoCloseable {
 
     /**
      * A record survives a node's start only if another process has the file open. If the cluster has one member, that
-     * process is taken to be the member, unless the member's file lock would show that. In a larger cluster, it may be a
-     * node that restarted at the same time.
+     * process is taken to be the member, unless the member's file lock would show that. In a larger cluster, it may be
+     * a node that restarted at the same time.
      */
     @Override
     public CompletionStage<Boolean> isEarlierReleaseActive(ClusterRecord record, boolean mayShareLocks) {

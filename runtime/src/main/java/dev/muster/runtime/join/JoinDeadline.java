@@ -60,7 +60,9 @@ public final class JoinDeadline {
         }
     }
 
-    /** Adds the time of one challenge, once. Otherwise, a node with a short timeout could never replace a dead cluster. */
+    /**
+     * Adds the time of one challenge, once. Otherwise, a node with a short timeout could never replace a dead cluster.
+     */
     void allowForChallenge() {
         if (!isExtended) {
             isExtended = true;

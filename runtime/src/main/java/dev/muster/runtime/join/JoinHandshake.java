@@ -1,6 +1,7 @@
 package dev.muster.runtime.join;
 
 import dev.muster.membership.ContactPoint;
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.StartFailure;
 import java.time.Duration;
 import java.util.Collection;
@@ -37,6 +38,7 @@ final class JoinHandshake {
     private final SharedJournalVerifier journalVerifier;
     private final Hello.Request request;
     private final Set<ContactPoint> responded = new ConcurrentSkipListSet<>();
+    private final Set<ContactPoint> unverified = new ConcurrentSkipListSet<>();
     private final CompletableFuture<StartFailure> incompatibility = new CompletableFuture<>();
     private volatile boolean hasSeenOtherRelease;
 
@@ -83,6 +85,12 @@ final class JoinHandshake {
             if (remote.markerStatus() != Hello.MarkerStatus.UNCLEAR) {
                 // only after the check, so that a thread that sees the response also sees its result
                 responded.add(contact);
+            } else if (unverified.add(contact)) {
+                OneLineLogger.of(JoinHandshake.class)
+                        .warn(
+                                "Cannot join through [{}] while it fails to verify that both nodes use the same store. "
+                                        + "Restore its access to the store, or stop it.",
+                                contact);
             }
         } else if (response instanceof Hello.Unreadable unreadable) {
             incompatibility.complete(new StartFailure(describeUnreadableResponse(contact.toString(), unreadable)));

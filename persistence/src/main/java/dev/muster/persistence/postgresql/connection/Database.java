@@ -34,7 +34,9 @@ import org.slf4j.Logger;
 public final class Database implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Database.class);
     private static final Duration EXPIRY_INTERVAL = Duration.ofMillis(250);
-    /** A dead connection must not keep this node from answering a challenge of the cluster record, whatever the timeout. */
+    /**
+     * A dead connection must not keep this node from answering a challenge of the cluster record, whatever the timeout.
+     */
     private static final Duration MAX_CONTROL_WAIT = Duration.ofSeconds(9);
 
     private final PostgresqlSettings settings;

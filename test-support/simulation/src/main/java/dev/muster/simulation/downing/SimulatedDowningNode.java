@@ -152,8 +152,8 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
 
     /**
      * Returns whether Pekko may drop this node from its gossip without a decision: it is leaving, or another node asked
-     * to join with the same address while neither had a lease. Such a removal takes effect only after a lease period, and is
-     * checked then. Any other removal is checked at once.
+     * to join with the same address while neither had a lease. Such a removal takes effect only after a lease period,
+     * and is checked then. Any other removal is checked at once.
      */
     private boolean isRemovableByPekko() {
         return hasAskedToLeave || hasJoinRival;
