@@ -25,10 +25,13 @@ final class PredecessorCheck {
     private final NodeId self;
     private final FormationView view;
     private final SortedSet<NodeId> exitedMembers = new TreeSet<>();
+    /** Members with different views can name different predecessors. Each is checked only once. */
+    private final SortedSet<NodeId> checkedPredecessors = new TreeSet<>();
+
+    private final SortedSet<NodeId> exitedPredecessors = new TreeSet<>();
     private boolean isEnabled;
     private long admittingClusterId;
     private @Nullable NodeId predecessor;
-    private boolean hasPredecessorExited;
     private long nextQueryNanos;
 
     PredecessorCheck(NodeId self, FormationView view, long nowNanos) {
@@ -60,9 +63,8 @@ final class PredecessorCheck {
         if (nowNanos - nextQueryNanos >= 0) {
             nextQueryNanos = nowNanos + QUERY_INTERVAL_NANOS;
             for (NodeId member : members) {
-                if (predecessor != null && hasPredecessorExited) {
-                    outputs.add(
-                            new FormationOutput.Send(member, new FormationMessage.ExitProof(clusterId, predecessor)));
+                for (NodeId exited : exitedPredecessors) {
+                    outputs.add(new FormationOutput.Send(member, new FormationMessage.ExitProof(clusterId, exited)));
                 }
                 outputs.add(new FormationOutput.Send(member, new FormationMessage.AddressQuery(clusterId)));
             }
@@ -73,16 +75,16 @@ final class PredecessorCheck {
     void onReply(FormationMessage.AddressReply reply, List<FormationOutput> outputs) {
         if (reply.holder().equals(self)) {
             admittingClusterId = reply.attemptId();
-        } else if (!reply.holder().equals(predecessor)) {
+        } else {
             predecessor = reply.holder();
-            hasPredecessorExited = false;
-            outputs.add(new FormationOutput.CheckPredecessor(reply.holder()));
+            if (checkedPredecessors.add(reply.holder())) {
+                outputs.add(new FormationOutput.CheckPredecessor(reply.holder()));
+            }
         }
     }
 
     void onPredecessorExited(long nowNanos, NodeId node) {
-        if (node.equals(predecessor)) {
-            hasPredecessorExited = true;
+        if (exitedPredecessors.add(node)) {
             nextQueryNanos = nowNanos;
         }
     }

@@ -67,6 +67,20 @@ class PredecessorCheckTest {
         assertThat(askMember(false)).isTrue();
     }
 
+    @Test
+    void members_that_name_different_predecessors_cause_one_check_of_each() {
+        NodeId earlier = new NodeId("b", 1, 1);
+
+        for (NodeId holder : List.of(earlier, PREDECESSOR, earlier, PREDECESSOR)) {
+            joiner.onReply(new FormationMessage.AddressReply(CLUSTER, holder), outputs);
+        }
+
+        assertThat(outputs)
+                .containsExactly(
+                        new FormationOutput.CheckPredecessor(earlier),
+                        new FormationOutput.CheckPredecessor(PREDECESSOR));
+    }
+
     private void seeMember(boolean checksAddresses) {
         byte[] state = new AdvertisedState(
                         AdvertisedState.Kind.MEMBER, CLUSTER, AdvertisedState.LeaseStatus.UNKNOWN, checksAddresses)
