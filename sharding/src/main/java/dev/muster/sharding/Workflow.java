@@ -105,6 +105,9 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     @Wire("Workflow.Skip")
     record Skip<W extends Workflow<W, P>, P>(String step) implements Request<W, WorkflowStatus> {}
 
+    @Wire("Workflow.SkipTo")
+    record SkipTo<W extends Workflow<W, P>, P>(String step, String target) implements Request<W, WorkflowStatus> {}
+
     @Wire("Workflow.Undo")
     record Undo<W extends Workflow<W, P>, P>(String reason) implements Request<W, WorkflowStatus> {}
 
@@ -146,12 +149,13 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         addHandler(AwaitResult.class, request -> runner.onAwaitResult());
         addHandler(Describe.class, request -> reply(runner.details()));
         addHandler(Retry.class, request -> runner.repairs().onRetry());
-        addHandler(Skip.class, skip -> runner.repairs().onSkip(skip.step()));
+        addHandler(Skip.class, skip -> runner.repairs().onSkip(skip.step(), null));
+        addHandler(SkipTo.class, skip -> runner.repairs().onSkip(skip.step(), skip.target()));
         addHandler(Undo.class, undo -> runner.repairs().onUndo(undo.reason()));
         addHandler(
                 UndoAssumingNoEffect.class,
                 undo -> runner.repairs().onUndoAssumingNoEffect(undo.step(), undo.reason()));
-        addHandler(Due.class, due -> runner.inputs().onWakeup(due.turn()));
+        addHandler(Due.class, due -> runner.onWakeup(due.turn()));
         addHandler(Late.class, late -> runner.inputs().onStepDeadline(late.turn()));
         addHandler(
                 Returned.class,
@@ -165,7 +169,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         addHandler(UndoChild.class, undo -> runner.repairs().onUndoByParent(undo.reason(), undo.mayComplete()));
         addHandler(ReleaseChild.class, request -> runner.onReleasedByParent());
         addHandler(Forget.class, request -> runner.onForget());
-        behavior().initDurableState(WorkflowState.notStarted());
+        behavior().initDurableState(runner.initialState());
         behavior().handlers().setTaggedReplyHandler(runner);
     }
 
@@ -173,10 +177,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * Registers a handler like {@link #on}, which cannot be used here because it does not accept the class literal of a
      * generic record.
      */
-    // The behavior calls a handler only with instances of the class that it was registered for.
-    @SuppressWarnings("unchecked")
     private <Q> void addHandler(Class<Q> type, Function<Q, Effect<?>> handler) {
-        behavior().handlers().addRequestHandler(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
+        behavior().handlers().addRequestHandler(type, request -> handler.apply(type.cast(request)));
     }
 
     /**
@@ -230,17 +232,32 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /**
      * Returns a request that makes a workflow treat its current step as completed or, during compensation, as
      * compensated. Nothing that was already sent is recalled, so check what the receiver has done before you skip a
-     * step.
+     * step. A step that is known not to have run is not compensated later.
      *
      * <p>The request is rejected if the workflow is at another step, or if the step's message or call is in flight and
-     * the workflow is not stuck. It is also rejected at a {@link #choose} or {@link #waitForAny} step that has to
-     * select one of several next steps.
+     * the workflow is not stuck. It is also rejected if more than one step could follow; use
+     * {@link #skip(String, String)} then.
      *
      * @param step the name of the current step, which skips its stuck branches if it has several, or the path of one
      *     branch, such as {@code ship/17}
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> skip(String step) {
         return new Skip<>(step);
+    }
+
+    /**
+     * Like {@link #skip(String)}, but names the step at which the workflow continues. Use this at a {@link #choose} or
+     * {@link #waitForAny} step, and if a release has left the next step open. A signal that is stored for the skipped
+     * step is dropped.
+     *
+     * @param step the name of the current step
+     * @param target the name of a step, or {@link WorkflowStep#END}. The request is rejected if there is no such step,
+     *     if the workflow has already passed it outside a loop, or if the workflow is being undone
+     */
+    public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> skip(String step, String target) {
+        return new SkipTo<>(
+                Objects.requireNonNull(step, "the step must not be null"),
+                Objects.requireNonNull(target, "the target must not be null"));
     }
 
     /**
@@ -261,6 +278,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * Like {@link #undo}, but also declares that a call with an unknown outcome had no effect, so that the compensation
      * of the earlier steps starts now. Check with the service first: if the call did take effect, nothing will reverse
      * it. In that case send {@link #undo} and then {@link #skip}, which compensates the step too.
+     *
+     * <p>An attempt that is in flight is abandoned. If it succeeds after all, the node logs a warning with its key.
      *
      * @param step the name of the current step or the path of a branch. The request is rejected unless it has a call
      *     with an unknown outcome
@@ -626,7 +645,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
 
     /**
      * Returns an action that completes the step immediately. If the step has a {@link WorkflowStep#keep} function, it
-     * receives null as the result.
+     * receives null as the result. The step counts as completed, so its compensation runs; to retire a step, use
+     * {@link WorkflowStep#when} instead.
      */
     protected final <R> WorkflowAction<R> nothing() {
         return new WorkflowAction<>(new StepAction.Nothing());

@@ -102,7 +102,8 @@ public final class WorkflowStep<P, R> {
 
     /**
      * Runs the step only if a condition holds when the workflow reaches it. Otherwise the workflow continues where it
-     * would have after a success, and the step is never compensated.
+     * would have after a success, and the step is never compensated. To retire a step, add {@code when(plan -> false)}
+     * and leave its functions as they are, so that workflows that have started it can finish or compensate it.
      *
      * @param condition must have no side effects. If it throws, the workflow becomes stuck and tries again
      * @return this step

@@ -278,7 +278,9 @@ public final class EntityBehavior {
         List<BehaviorOutput> effects = interpret(handlerEffect);
         BehaviorOutput effect = effects.get(0);
         if (effect instanceof BehaviorOutput.Reply || effect instanceof BehaviorOutput.Reject) {
-            pendingWrite = PendingWrite.of(state(), null).withPrecomputedReply(effect);
+            pendingWrite = PendingWrite.of(state(), null)
+                    .withPrecomputedReply(effect)
+                    .withDeliveryEntries(handlers.entriesForStoredReply());
             return List.of(new BehaviorOutput.StoreDeliveryState());
         }
         return effects;

@@ -3,10 +3,12 @@ package dev.muster.sharding.behavior;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.UpcastRegistry;
+import dev.muster.sharding.delivery.DeliveryEntry;
 import dev.muster.sharding.delivery.Reminders;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -158,6 +160,12 @@ public final class HandlerRegistry {
         }
         var handler = responseHandlers == null ? null : responseHandlers.rejections.get(message.getClass());
         return handler == null ? null : () -> handler.apply(message, reason);
+    }
+
+    List<DeliveryEntry> entriesForStoredReply() {
+        return responseHandlers == null || responseHandlers.tagged == null
+                ? List.of()
+                : responseHandlers.tagged.entriesForStoredReply();
     }
 
     private @Nullable TaggedReplyHandler findTaggedHandler(String tag) {

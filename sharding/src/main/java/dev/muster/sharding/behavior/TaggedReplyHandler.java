@@ -3,7 +3,9 @@ package dev.muster.sharding.behavior;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.codec.ReleaseMismatchException;
 import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.delivery.DeliveryEntry;
 import dev.muster.sharding.delivery.Reminders;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,4 +38,7 @@ public interface TaggedReplyHandler {
 
     /** Handles the receiver's rejection. */
     Effect<Void> onRejected(String tag, String reason);
+
+    /** Returns the reminders to add to a write that stores only a reply. */
+    List<DeliveryEntry> entriesForStoredReply();
 }

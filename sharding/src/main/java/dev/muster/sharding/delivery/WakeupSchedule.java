@@ -114,6 +114,14 @@ public final class WakeupSchedule {
         activationDeadlines.remove(entityId);
     }
 
+    /** Returns the entities that are due by the given time. */
+    List<String> findDueBy(long millis) {
+        return byTime.stream()
+                .takeWhile(entry -> entry.wakeupMillis() <= millis)
+                .map(Entry::entityId)
+                .toList();
+    }
+
     /** Returns the earliest wake-up time, or {@link #NEVER} if the schedule is empty. */
     long nextWakeupMillis() {
         return byTime.isEmpty() ? NEVER : byTime.first().wakeupMillis();

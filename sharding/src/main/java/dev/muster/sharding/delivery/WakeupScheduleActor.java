@@ -41,7 +41,8 @@ import org.slf4j.Logger;
  * <p>One write is in progress at a time, and it contains every change since the previous one. A change that makes a
  * wake-up earlier is written at once, because an entity may be waiting for it. A change that postpones or removes one
  * waits for the next write, because losing it causes at most an unnecessary activation. The stored time of an entity is
- * therefore never later than the time in memory, unless a write is due or in progress.
+ * therefore never later than the time in memory, unless a write is due or in progress, or {@link InterruptedCalls} has
+ * brought it forward.
  *
  * <p>The shard's owner actor is the parent. It starts this actor if the store has a snapshot of the schedule, or on
  * first use. The snapshot is the only sign that a schedule exists, so no registration is confirmed before the first
@@ -71,6 +72,9 @@ public final class WakeupScheduleActor extends AbstractActor {
     private final Semaphore activationPermits;
 
     private final WakeupSchedule schedule = new WakeupSchedule();
+
+    /** Null unless the entities are workflows. */
+    private final @Nullable InterruptedCalls interruptedCalls;
     /** The changes for the next write, by entity id. */
     private final Map<String, Entry> bufferedEntries = new LinkedHashMap<>();
     /** The registrations that the next write, or the one in progress, confirms. */
@@ -116,7 +120,9 @@ public final class WakeupScheduleActor extends AbstractActor {
     /** Continues on the actor's thread after a store operation has completed. */
     private record Continuation(Runnable step) implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
 
-    private WakeupScheduleActor(String typeName, int shard, Consumer<String> activator, Semaphore activationPermits) {
+    private WakeupScheduleActor(
+            String typeName, int shard, Consumer<String> activator, Semaphore activationPermits, boolean hasWorkflows) {
+        this.interruptedCalls = hasWorkflows ? new InterruptedCalls(schedule) : null;
         this.typeName = typeName;
         this.persistenceId = persistenceId(typeName, shard);
         this.journal = EntityJournals.of(getContext().getSystem()).open(persistenceId);
@@ -130,10 +136,11 @@ public final class WakeupScheduleActor extends AbstractActor {
      * @param activator activates the entity with the given id and runs its due work
      * @param activationPermits limits the number of pending activations of this entity type on this node
      */
-    public static Props props(String typeName, int shard, Consumer<String> activator, Semaphore activationPermits) {
+    public static Props props(
+            String typeName, int shard, Consumer<String> activator, Semaphore activationPermits, boolean hasWorkflows) {
         return Props.create(
                 WakeupScheduleActor.class,
-                () -> new WakeupScheduleActor(typeName, shard, activator, activationPermits));
+                () -> new WakeupScheduleActor(typeName, shard, activator, activationPermits, hasWorkflows));
     }
 
     /**
@@ -199,6 +206,9 @@ public final class WakeupScheduleActor extends AbstractActor {
                 journal.replay(snapshotSequenceNr + 1, stored -> payloads.add(stored.payload())),
                 highestSequenceNr -> {
                     payloads.forEach(this::applyStoredEntries);
+                    if (interruptedCalls != null) {
+                        interruptedCalls.onShardStarted(platform.currentTimeMillis());
+                    }
                     lastSequenceNr = Math.max(highestSequenceNr, snapshotSequenceNr);
                     List<Object> commands = Objects.requireNonNull(stashedCommands);
                     stashedCommands = null;
@@ -223,6 +233,9 @@ public final class WakeupScheduleActor extends AbstractActor {
             onReschedule(reschedule);
         } else if (command instanceof ActivationFailed failed) {
             schedule.onActivationFailed(failed.entityId());
+            if (interruptedCalls != null) {
+                interruptedCalls.onEntityFailed(failed.entityId(), platform.currentTimeMillis());
+            }
         } else if (command == Tick.INSTANCE) {
             cancelTick();
             isWriteDue |= !bufferedEntries.isEmpty() && platform.nanoTime() - flushNanos >= 0;
@@ -246,6 +259,9 @@ public final class WakeupScheduleActor extends AbstractActor {
     }
 
     private void onReschedule(Reschedule reschedule) {
+        if (interruptedCalls != null) {
+            interruptedCalls.onEntityWoken(reschedule.entityId());
+        }
         boolean isEarlier = !schedule.covers(reschedule.entityId(), reschedule.wakeupMillis());
         if (schedule.reschedule(reschedule.entityId(), reschedule.wakeupMillis())) {
             buffer(new Entry(reschedule.entityId(), reschedule.wakeupMillis()));

@@ -721,7 +721,9 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         } else {
             relay.onRecovered();
         }
-        if (isProbing && !hasQueuedInputRequiringActivation() && (relay == null || !relay.hasWorkNow())) {
+        if (isProbing
+                && !hasQueuedInputRequiringActivation()
+                && (relay == null || !(relay.hasWorkNow() || WorkflowWakeups.hasInterruptedCall(requireInstance())))) {
             finishProbe();
             return null;
         }

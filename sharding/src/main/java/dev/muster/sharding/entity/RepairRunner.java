@@ -63,7 +63,7 @@ final class RepairRunner {
 
     private void discardMessage(
             EntityInstance instance, MessageRelay relay, RepairCommand command, OutgoingMessage message) {
-        if (command.isWorkflow() && !message.tag().isEmpty()) {
+        if (command.isWorkflow()) {
             command.refuse(WORKFLOW_REFUSAL);
             return;
         }

@@ -43,6 +43,10 @@ public final class ShardHost {
         this.ownerActor = ownerActor;
     }
 
+    public boolean hasWorkflows() {
+        return !entities.typeContext().protocol().steps().isEmpty();
+    }
+
     /** Returns the semaphore that limits concurrent wake-ups of this entity type on the node. */
     public Semaphore wakeupPermits() {
         return entities.wakeupPermits();

@@ -38,6 +38,12 @@ final class WorkflowWakeups {
         }
     }
 
+    /** Returns whether a recovered entity is a workflow that was waiting for a call, which it has to repeat. */
+    static boolean hasInterruptedCall(EntityInstance instance) {
+        WorkflowState<?> state = workflowStateOf(instance);
+        return state != null && state.isAwaitingCall();
+    }
+
     /** Returns null for other entities. The instance must be of a type that stores something. */
     private static @Nullable WorkflowState<?> workflowStateOf(EntityInstance instance) {
         return instance.behavior().state() instanceof WorkflowState<?> state ? state : null;

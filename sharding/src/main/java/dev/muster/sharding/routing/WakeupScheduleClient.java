@@ -115,8 +115,8 @@ final class WakeupScheduleClient {
 
     private ActorRef getOrStartActor() {
         if (scheduleActor == null) {
-            scheduleActor =
-                    context.actorOf(WakeupScheduleActor.props(typeName, shard, host::wake, host.wakeupPermits()));
+            scheduleActor = context.actorOf(
+                    WakeupScheduleActor.props(typeName, shard, host::wake, host.wakeupPermits(), host.hasWorkflows()));
             context.watchWith(scheduleActor, Signal.ACTOR_TERMINATED);
         }
         return scheduleActor;

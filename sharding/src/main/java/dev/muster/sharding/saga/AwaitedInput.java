@@ -7,7 +7,7 @@ import dev.muster.sharding.Wire;
 public enum AwaitedInput {
     /**
      * No input is expected. If the workflow is at a step, an operator has to intervene, because the step's call must
-     * not be repeated automatically.
+     * not be repeated automatically or because the next step is open.
      */
     NONE,
     /** The reply to an outbox message. */

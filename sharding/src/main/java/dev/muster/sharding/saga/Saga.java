@@ -5,6 +5,7 @@ import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UndoContext.Cause;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,9 +34,10 @@ import org.jspecify.annotations.Nullable;
  * plan. A step that has partly taken effect, or whose compensation is safe without knowing, is compensated before its
  * detour is taken.
  *
- * <p>Steps are identified by name, because a release may add, remove or reorder them. A completed step is entered again
- * only if it is part of a loop, and then in a new <em>pass</em>. If the current step does not exist in this release,
- * the workflow is stuck until a release restores it or an operator skips it.
+ * <p>Steps are identified by name, because a release may add, remove or reorder them. The {@link Route} finds the next
+ * step, and a completed step that it leads to again runs in a new <em>pass</em>. If the route leaves the next step
+ * open, the workflow is stuck <em>between steps</em>. It is also stuck if the current step does not exist in this
+ * release. Either lasts until another release resolves it or an operator skips the step.
  *
  * <p>Not thread safe; confined to the workflow's entity.
  */
@@ -62,15 +64,26 @@ public final class Saga {
     private final List<String> stepsWithPendingResult;
     private FlowState flow;
     private SagaHistory history;
+    private Route route;
+    private int otherFailures;
+    private Function<String, NextStep> lookahead = NextStep::at;
     private boolean shouldRunStepFunction;
 
     /** Restores a saga that has no loops, detours or branches. */
-    public Saga(StepGraph graph, SagaProgress stored) {
-        this(graph, stored, FlowState.EMPTY, SagaHistory.EMPTY);
+    public Saga(StepGraph graph, SagaProgress stored, int otherFailures) {
+        this(graph, stored, FlowState.EMPTY, SagaHistory.EMPTY, RouteState.UNKNOWN, otherFailures);
     }
 
     /** Restores the state machine from its stored state. */
-    public Saga(StepGraph graph, SagaProgress stored, FlowState flow, SagaHistory history) {
+    public Saga(
+            StepGraph graph,
+            SagaProgress stored,
+            FlowState flow,
+            SagaHistory history,
+            RouteState route,
+            int otherFailures) {
+        this.route = Route.restore(graph, route, stored, flow);
+        this.otherFailures = otherFailures;
         this.graph = graph;
         this.flow = flow;
         this.history = history;
@@ -123,6 +136,32 @@ public final class Saga {
         dropBranchesIfFinal();
     }
 
+    public RouteState route() {
+        return route.toStored(step);
+    }
+
+    /** Returns how many failures of the current step were not attempts at its call. */
+    public int otherFailures() {
+        return otherFailures;
+    }
+
+    /**
+     * Sets the function that evaluates the condition or the choice of a later step. It returns the step itself if that
+     * would act, and otherwise the step that would follow.
+     */
+    public void setLookahead(Function<String, NextStep> function) {
+        lookahead = function;
+    }
+
+    /** Returns whether the current step has gone so far that its condition must not be evaluated again. */
+    public boolean isPastCondition() {
+        return isOutcomeUnknown || route.isWaiting() || (awaited == AwaitedInput.CALL && !shouldRunStepFunction);
+    }
+
+    public void onWaitStarted() {
+        route.onWaitStarted();
+    }
+
     public SagaHistory history() {
         return history;
     }
@@ -155,7 +194,7 @@ public final class Saga {
     public void start(long nowMillis) {
         phase = SagaPhase.RUNNING;
         addHistoryEntry("started", nowMillis);
-        goTo(graph.declaredAfter(""), nowMillis);
+        leaveStep(null, nowMillis);
     }
 
     /**
@@ -164,9 +203,9 @@ public final class Saga {
      */
     public void onStepActionStarted(AwaitedInput awaitedInput, long nowMillis) {
         if (mayStepHaveSucceeded() && awaitedInput != AwaitedInput.CALL) {
-            recordFailure(
+            markStuck(
                     "the step [" + step + "] no longer makes its call, and an earlier attempt may have succeeded",
-                    true);
+                    AwaitedInput.RETRY);
             return;
         }
         shouldRunStepFunction = false;
@@ -175,6 +214,7 @@ public final class Saga {
         boolean hasRecovered = isStuck && !isOutcomeUnknown;
         if (hasRecovered && (!isFailing() || awaitedInput == AwaitedInput.TIME)) {
             failures = 0;
+            otherFailures = 0;
             lastFailure = "";
             isStuck = false;
         }
@@ -192,9 +232,9 @@ public final class Saga {
     public void onRejectedByStepFunction(String reason, long nowMillis) {
         if (mayStepHaveSucceeded()) {
             markFailed(Cause.REFUSED, reason, nowMillis);
-            recordFailure(
+            markStuck(
                     "an earlier attempt at [" + step + "] may have succeeded, and the step now refuses: " + reason,
-                    true);
+                    AwaitedInput.RETRY);
             endFailedStepIfResolved(nowMillis);
         } else {
             onStepRejected(turn, reason, nowMillis);
@@ -212,8 +252,8 @@ public final class Saga {
 
     /**
      * Completes the current step or compensation and moves on. A step that has failed, but succeeded after all, does
-     * not take its detour. An aborted workflow starts compensating now, unless this was its last step and has no
-     * compensation, in which case it completes normally.
+     * not take its detour. An aborted workflow starts compensating now, unless this step has no compensation and no
+     * later step would act, in which case it completes normally.
      *
      * @param target the step that a signal has selected; null for the usual successor
      */
@@ -232,33 +272,37 @@ public final class Saga {
         completedSteps.add(step);
         stepsWithPendingResult.remove(step);
         flow = flow.withDetour(null);
-        String next = skipCompletedSteps(target == null ? findSuccessor() : target);
         ParentLink parent = flow.parent();
-        boolean isIrreversibleEnd =
-                next.equals(StepGraph.END) && !hasCompensation(step) && (parent == null || !parent.isUndoRequested());
-        if (abortReason.isEmpty() || isIrreversibleEnd) {
-            abortReason = "";
-            history = history.withFailure(null);
-            if (flow.fanOuts().containsKey(step) && graph.isRepeatable(step)) {
-                flow = flow.withoutFanOut(step); // A loop runs in constant space.
-            }
-            goTo(next, nowMillis);
-        } else {
+        if (!abortReason.isEmpty() && (hasCompensation(step) || (parent != null && parent.isUndoRequested()))) {
             compensatePreviousStep(nowMillis);
+            return;
         }
+        if (flow.fanOuts().containsKey(step) && graph.isRepeatable(step)) {
+            flow = flow.withoutFanOut(step); // A loop runs in constant space.
+        }
+        leaveStep(target, nowMillis);
+    }
+
+    /** Leaves a skipped step that has had no effect. It does not count as completed, so it is never compensated. */
+    public void onSkippedWithoutEffect(long nowMillis) {
+        stepsWithPendingResult.remove(step);
+        if (graph.isRepeatable(step)) {
+            flow = flow.withNextPass(step); // A service may have seen the key of this pass.
+        }
+        leaveStep(null, nowMillis);
     }
 
     /** Leaves a step whose condition is false. It does not count as completed, so it is never compensated. */
     public void onConditionFalse(long nowMillis) {
         addHistoryEntry("skipped, because its condition is false", nowMillis);
         stepsWithPendingResult.remove(step);
-        goTo(findSuccessor(), nowMillis);
+        leaveStep(graph.successorOf(step), nowMillis);
     }
 
     /** Leaves a {@code choose} step for the step that its function has returned. */
     public void onChoice(String target, long nowMillis) {
         addHistoryEntry(target.equals(StepGraph.END) ? "chose to end" : "chose [" + target + "]", nowMillis);
-        goTo(target, nowMillis);
+        leaveStep(target, nowMillis);
     }
 
     /**
@@ -270,10 +314,11 @@ public final class Saga {
             return;
         }
         if (phase == SagaPhase.UNDOING) {
-            recordFailure(reason, true);
+            markStuck(reason, AwaitedInput.RETRY);
         } else if (progress().hasUnstoredResult()) {
-            recordFailure(
-                    "the call of [" + step + "] succeeded, but was refused when it was repeated: " + reason, true);
+            markStuck(
+                    "the call of [" + step + "] succeeded, but was refused when it was repeated: " + reason,
+                    AwaitedInput.RETRY);
         } else {
             failWithoutEffect(Cause.REFUSED, reason, nowMillis);
         }
@@ -297,9 +342,11 @@ public final class Saga {
         if (isStale(stepTurn) || awaited != AwaitedInput.CALL || failuresAtCallStart != failures) {
             return;
         }
+
         isOutcomeUnknown |= !hadNoEffect;
         StepPolicy policy = graph.find(step);
-        boolean isLastAttempt = phase == SagaPhase.RUNNING && policy != null && failures + 1 >= policy.maxAttempts();
+        boolean isLastAttempt =
+                phase == SagaPhase.RUNNING && policy != null && failures - otherFailures + 1 >= policy.maxAttempts();
         recordFailure(
                 reason,
                 phase == SagaPhase.UNDOING
@@ -312,6 +359,12 @@ public final class Saga {
         if (phase == SagaPhase.RUNNING && isFailing()) {
             endFailedStepIfResolved(nowMillis);
         }
+    }
+
+    /** Runs the step function again for an attempt that a restart has interrupted. That does not count as a failure. */
+    public void onCallInterrupted() {
+        isOutcomeUnknown = true;
+        requestStepFunctionRun();
     }
 
     /**
@@ -332,7 +385,7 @@ public final class Saga {
 
     /** Marks the workflow as stuck because the current step's function or its {@code keep} function has failed. */
     public void onUserCodeFailed(String reason) {
-        recordFailure(reason, true);
+        markStuck(reason, AwaitedInput.RETRY);
     }
 
     /**
@@ -350,6 +403,12 @@ public final class Saga {
         if (!stepsWithPendingResult.contains(step)) {
             stepsWithPendingResult.add(step);
         }
+        markStuck(reason, next);
+    }
+
+    /** Records a failure that does not use up an attempt at a call. */
+    private void markStuck(String reason, AwaitedInput next) {
+        otherFailures++;
         recordFailure(reason, true);
         awaited = next;
     }
@@ -367,7 +426,9 @@ public final class Saga {
         if (isStale(stepTurn)) {
             return;
         }
-        if (graph.find(step) == null) {
+        if (progress().isBetweenSteps()) {
+            enterNextStep(nowMillis);
+        } else if (graph.find(step) == null) {
             markStepMissing();
         } else if (awaited == AwaitedInput.RETRY || awaited == AwaitedInput.VALUE) {
             requestStepFunctionRun(); // A new release may have changed a step that waits for a signal.
@@ -376,7 +437,7 @@ public final class Saga {
         } else if (awaited == AwaitedInput.TIME) {
             onStepSucceeded(stepTurn, nowMillis);
         } else if (progress().hasUnstoredResult()) {
-            failures++;
+            markStuck(lastFailure, awaited);
         }
     }
 
@@ -394,7 +455,7 @@ public final class Saga {
      */
     public void fail(Cause cause, String reason, long nowMillis) {
         markFailed(cause, reason, nowMillis);
-        if (phase == SagaPhase.DONE) {
+        if (phase == SagaPhase.DONE || progress().isBetweenSteps()) {
             compensatePreviousStep(nowMillis);
         } else if (phase == SagaPhase.RUNNING) {
             endFailedStepIfResolved(nowMillis);
@@ -472,7 +533,8 @@ public final class Saga {
         flow = flow.withDetour(null).withNextPass(step);
         history = history.withFailure(null);
         phase = SagaPhase.RUNNING;
-        goTo(detour, nowMillis);
+        route.onDetour(detour);
+        enterNextStep(nowMillis);
     }
 
     /**
@@ -487,14 +549,17 @@ public final class Saga {
         if (phase == SagaPhase.UNDOING && detour != null) {
             return detour.equals(stepName) || (!detour.equals(StepGraph.END) && graph.canReach(detour, stepName));
         }
+        if (progress().isBetweenSteps()) {
+            return true; // An operator may name any step.
+        }
         return stepName.equals(step)
                 ? awaited != AwaitedInput.ANSWER && awaited != AwaitedInput.CALL && !isOutcomeUnknown
                 : graph.canReach(step, stepName);
     }
 
-    /** Returns whether a step has completed and will not run again. */
+    /** Returns whether a step has completed or was passed, and will not run again. */
     public boolean isCompletedForGood(String stepName) {
-        return completedSteps.contains(stepName) && !graph.isRepeatable(stepName);
+        return route.isPassedForGood(stepName);
     }
 
     /**
@@ -502,7 +567,7 @@ public final class Saga {
      * later one.
      */
     public void onSignal(String stepName, long nowMillis) {
-        if (stepName.equals(step) && phase == SagaPhase.RUNNING) {
+        if (stepName.equals(step) && phase == SagaPhase.RUNNING && !progress().isBetweenSteps()) {
             onStepSucceeded(turn, nowMillis);
         } else {
             stepsWithPendingResult.add(stepName);
@@ -515,6 +580,20 @@ public final class Saga {
      */
     public boolean canSkipStep() {
         return isStuck || (awaited != AwaitedInput.ANSWER && awaited != AwaitedInput.CALL);
+    }
+
+    /** Returns whether a skip has to name the next step. */
+    public boolean needsTarget() {
+        return progress().isBetweenSteps()
+                || (phase == SagaPhase.RUNNING && canContinue() && !route.hasOneSuccessor(step));
+    }
+
+    /** Sets the step that follows the current one, and continues there if the workflow is between steps. */
+    public void nameTarget(String target, long nowMillis) {
+        route.nameTarget(target);
+        if (progress().isBetweenSteps()) {
+            enterNextStep(nowMillis);
+        }
     }
 
     public void retryNow() {
@@ -537,8 +616,26 @@ public final class Saga {
         return stepTurn != turn || phase == SagaPhase.DONE || phase == SagaPhase.UNDONE;
     }
 
-    private void goTo(String target, long nowMillis) {
-        String next = skipCompletedSteps(target);
+    private void leaveStep(@Nullable String chosen, long nowMillis) {
+        route.onStepPassed(step, chosen);
+        enterNextStep(nowMillis);
+    }
+
+    private void enterNextStep(long nowMillis) {
+        Route advanced = route.copy();
+        NextStep found = abortReason.isEmpty() ? advanced.advance(step) : advanced.advanceToAction(step, lookahead);
+        String next = found.step();
+        if (next == null) {
+            stopBetweenSteps(found.problem(), nowMillis);
+            return;
+        }
+        if (!abortReason.isEmpty() && !next.equals(StepGraph.END)) {
+            compensatePreviousStep(nowMillis);
+            return;
+        }
+        route = advanced;
+        abortReason = "";
+        history = history.withFailure(null);
         if (next.equals(StepGraph.END)) {
             finish(SagaPhase.DONE, nowMillis);
             return;
@@ -549,25 +646,12 @@ public final class Saga {
         enterStep(next, nowMillis);
     }
 
-    /** Returns the successor of the current step or, if this release lacks it, of the latest completed step it has. */
-    private String findSuccessor() {
-        String anchor = step;
-        for (int last = completedSteps.size() - 1; last >= 0 && graph.find(anchor) == null; last--) {
-            anchor = completedSteps.get(last);
+    private void stopBetweenSteps(String problem, long nowMillis) {
+        if (!progress().isBetweenSteps()) {
+            resetForStep(step, nowMillis);
         }
-        return graph.successorOf(anchor);
-    }
-
-    /**
-     * Passes over steps that have completed before a release moved them. A cycle of these would be a loop, so this
-     * ends.
-     */
-    private String skipCompletedSteps(String target) {
-        String next = target;
-        while (isCompletedForGood(next)) {
-            next = graph.successorOf(next);
-        }
-        return next;
+        String remedy = "; name the next step with skip, or undo the workflow";
+        markStuck(Unicode.truncate(problem, MAX_REASON_LENGTH - remedy.length()) + remedy, AwaitedInput.NONE);
     }
 
     private boolean hasCompensation(String stepName) {
@@ -626,6 +710,7 @@ public final class Saga {
         turn++;
         sinceMillis = nowMillis;
         failures = 0;
+        otherFailures = 0;
         lastFailure = "";
         isStuck = false;
         isOutcomeUnknown = false;
@@ -645,9 +730,7 @@ public final class Saga {
      * will be delivered again.
      */
     private void markStepMissing() {
-        failures++;
-        lastFailure = missingStepReason(step);
-        isStuck = true;
+        markStuck(missingStepReason(step), awaited);
     }
 
     /** Returns the failure reason for a workflow that is at a step that this release lacks. */

@@ -56,6 +56,11 @@ public record SagaProgress(
         return phase == SagaPhase.RUNNING && isUnclear && early.contains(step);
     }
 
+    /** Returns whether the current step has ended, and the workflow is stuck because the next one is open. */
+    public boolean isBetweenSteps() {
+        return phase == SagaPhase.RUNNING && awaited == AwaitedInput.NONE && isStuck && !isUnclear;
+    }
+
     public boolean isFinished() {
         return phase == SagaPhase.DONE || phase == SagaPhase.UNDONE;
     }

@@ -4,9 +4,12 @@ import dev.muster.membership.wire.Pure;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The steps of a workflow in one release, in the order of their declaration, and the edges between them. Immutable. */
@@ -16,9 +19,13 @@ public final class StepGraph {
     public static final String END = "";
 
     private final List<StepPolicy> policies;
+    private final Map<String, Integer> indexes = new HashMap<>();
+    private final boolean isSequence;
 
     public StepGraph(List<StepPolicy> policies) {
         this.policies = List.copyOf(policies);
+        this.isSequence = policies.stream().allMatch(policy -> policy.edges().equals(StepEdges.NONE));
+        policies.forEach(policy -> indexes.put(policy.name(), indexes.size()));
     }
 
     public List<StepPolicy> policies() {
@@ -45,49 +52,98 @@ public final class StepGraph {
         return next == null ? declaredAfter(step) : next;
     }
 
+    /** Returns whether all steps simply run in the order of their declaration. */
+    boolean isSequence() {
+        return isSequence;
+    }
+
+    /** Returns whether a choice or a signal has to select one of several next steps. */
+    boolean isDecision(String step) {
+        return !isSequence && targetsAfterSuccess(step).stream().distinct().count() > 1;
+    }
+
     /** Returns whether a step is part of a loop, so that it can succeed more than once in one run. */
     public boolean isRepeatable(String step) {
-        StepPolicy policy = find(step);
-        return policy != null && search(targetsAfterSuccess(policy), step);
+        return !isSequence
+                && search(targetsAfterSuccess(step), this::allTargets).contains(step);
     }
 
     /** Returns whether a workflow can arrive at {@code target} after it leaves {@code from}, which may be missing. */
     public boolean canReach(String from, String target) {
-        StepPolicy policy = find(from);
-        return policy == null || search(allTargets(policy), target);
+        return find(from) == null || search(allTargets(from), this::allTargets).contains(target);
     }
 
-    private boolean search(List<String> start, String target) {
+    /** Returns whether a workflow that starts now can arrive at a step. */
+    boolean isReachable(String step) {
+        return search(List.of(declaredAfter("")), this::allTargets).contains(step);
+    }
+
+    /** Returns whether an edge is on a cycle, and leads to its own step or to one that is declared earlier. */
+    boolean closesLoop(String from, String to) {
+        return indexOf(to) >= 0 && indexOf(to) <= indexOf(from) && canReach(to, from);
+    }
+
+    /** Returns the steps that are declared within an edge that closes a loop, and that lead to this edge. */
+    Set<String> loopBody(String last, String first) {
+        Set<String> body = search(List.of(last), step -> step.equals(first) ? List.of() : sourcesOf(step));
+        body.removeIf(step -> indexOf(step) < indexOf(first) || indexOf(step) > indexOf(last));
+        return body;
+    }
+
+    /** Returns the steps that successes lead to from a step, without closing a loop. */
+    public Set<String> stepsAhead(String step) {
+        return search(forwardTargets(step), this::forwardTargets);
+    }
+
+    /** Returns the steps at which a workflow can arrive after a step has succeeded, and before it runs again. */
+    public Set<String> stepsAfterSuccess(String step) {
+        return search(targetsAfterSuccess(step), other -> other.equals(step) ? List.of() : allTargets(other));
+    }
+
+    private Set<String> search(List<String> start, Function<String, List<String>> edges) {
         Deque<String> pending = new ArrayDeque<>(start);
-        Set<String> visited = new HashSet<>();
-        while (!pending.isEmpty() && !visited.contains(target)) {
-            StepPolicy policy = find(pending.remove());
-            if (policy != null && visited.add(policy.name())) {
-                pending.addAll(allTargets(policy));
+        Set<String> visited = new LinkedHashSet<>();
+        while (!pending.isEmpty()) {
+            String step = pending.remove();
+            if (indexOf(step) >= 0 && visited.add(step)) {
+                pending.addAll(edges.apply(step));
             }
         }
-        return visited.contains(target);
+        return visited;
     }
 
-    private List<String> targetsAfterSuccess(StepPolicy policy) {
-        List<String> targets = new ArrayList<>(policy.edges().choices());
-        targets.add(successorOf(policy.name()));
+    private List<String> sourcesOf(String step) {
+        return policies.stream()
+                .map(StepPolicy::name)
+                .filter(source -> allTargets(source).contains(step))
+                .toList();
+    }
+
+    private List<String> forwardTargets(String step) {
+        List<String> targets = targetsAfterSuccess(step);
+        targets.removeIf(target -> closesLoop(step, target));
         return targets;
     }
 
-    /** Returns the targets of all edges that leave a step. */
-    public List<String> allTargets(StepPolicy policy) {
-        List<String> targets = targetsAfterSuccess(policy);
-        targets.addAll(policy.edges().detours().values());
+    /** Returns the steps that can directly follow a success; none if this release lacks the step. */
+    public List<String> targetsAfterSuccess(String step) {
+        StepPolicy policy = find(step);
+        List<String> targets = new ArrayList<>();
+        if (policy != null) {
+            targets.addAll(policy.edges().choices());
+            targets.add(successorOf(step));
+        }
+        return targets;
+    }
+
+    /** Returns the targets of all edges that leave a step of this release. */
+    public List<String> allTargets(String step) {
+        List<String> targets = targetsAfterSuccess(step);
+        targets.addAll(policies.get(indexOf(step)).edges().detours().values());
         return targets;
     }
 
     private int indexOf(String step) {
-        for (int index = 0; index < policies.size(); index++) {
-            if (policies.get(index).name().equals(step)) {
-                return index;
-            }
-        }
-        return -1;
+        return indexes.getOrDefault(step, -1);
     }
 }

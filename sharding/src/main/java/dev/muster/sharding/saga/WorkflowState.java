@@ -3,18 +3,20 @@ package dev.muster.sharding.saga;
 import dev.muster.sharding.Wire;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The stored state of a workflow entity. The component names are part of the storage format.
  *
  * @param plan the plan with which the workflow was started; null before the start
- * @param changed the plan including the results of steps; null while it equals the initial plan
+ * @param changed the plan including the results of steps; null until one has changed it
  * @param startedMillis the start time in epoch milliseconds, which distinguishes this run from earlier, erased runs
  *     with the same id
  * @param progress the current step and its status
  * @param flow null as long as an earlier version of Muster could continue the workflow
  * @param history null if an earlier version of Muster stored the state
+ * @param decisions null unless the workflow is at a step, or if an earlier version of Muster stored the state
  */
 @Wire("Workflow.Run")
 public record WorkflowState<P>(
@@ -23,9 +25,10 @@ public record WorkflowState<P>(
         long startedMillis,
         SagaProgress progress,
         @Nullable FlowState flow,
-        @Nullable SagaHistory history) {
+        @Nullable SagaHistory history,
+        @Nullable Decisions decisions) {
     public static <P> WorkflowState<P> notStarted() {
-        return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED, null, null);
+        return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED, null, null, null);
     }
 
     /** Returns the plan including the results of steps, or null before the start. */
@@ -35,6 +38,10 @@ public record WorkflowState<P>(
 
     public FlowState flowOrEmpty() {
         return flow == null ? FlowState.EMPTY : flow;
+    }
+
+    public Decisions currentDecisions() {
+        return decisions == null || decisions.turn() != progress.turn() ? Decisions.UNKNOWN : decisions;
     }
 
     public SagaHistory historyOrEmpty() {
@@ -48,24 +55,48 @@ public record WorkflowState<P>(
                 : null;
     }
 
-    public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis) {
-        return new WorkflowState<>(initialPlan, null, startMillis, progress, flow, null);
+    /** Returns whether the current step, or any of its branches, is being compensated. */
+    public boolean isCompensating() {
+        return matchesStepOrBranch(run -> run.phase() == SagaPhase.UNDOING);
     }
 
-    /** Returns a copy with the given plan. A plan that equals the initial one is not stored twice. */
+    public boolean isAwaitingCall() {
+        return matchesStepOrBranch(run -> run.awaited() == AwaitedInput.CALL);
+    }
+
+    private boolean matchesStepOrBranch(Predicate<SagaProgress> test) {
+        FanOutState fanOut = activeFanOut();
+        return test.test(progress)
+                || (fanOut != null
+                        && fanOut.active().stream()
+                                .map(FanOutState.ActiveBranch::progress)
+                                .anyMatch(test));
+    }
+
+    public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis) {
+        return new WorkflowState<>(initialPlan, null, startMillis, progress, flow, null, null);
+    }
+
+    /** Returns a copy with the given plan. The initial plan is not stored twice. */
     public WorkflowState<P> withPlan(P currentPlan) {
         return new WorkflowState<>(
-                plan, currentPlan.equals(plan) ? null : currentPlan, startedMillis, progress, flow, history);
+                plan, currentPlan == plan ? null : currentPlan, startedMillis, progress, flow, history, decisions);
     }
 
     /**
      * Returns a copy with the state of a saga. A workflow that has not started is stored only for its signals, which an
      * earlier version of Muster would discard, so it always has a flow.
      */
-    public WorkflowState<P> withSaga(Saga saga) {
+    public WorkflowState<P> withSaga(Saga saga, @Nullable Decisions newDecisions) {
         boolean needsFlow = plan == null || !saga.flow().equals(FlowState.EMPTY);
         return new WorkflowState<>(
-                plan, changed, startedMillis, saga.progress(), needsFlow ? saga.flow() : null, saga.history());
+                plan,
+                changed,
+                startedMillis,
+                saga.progress(),
+                needsFlow ? saga.flow() : null,
+                saga.history(),
+                newDecisions);
     }
 
     /**

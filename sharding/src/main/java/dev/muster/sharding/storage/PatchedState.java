@@ -3,6 +3,7 @@ package dev.muster.sharding.storage;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.codec.BinaryDiff;
 import dev.muster.sharding.delivery.DeliveryRecordCodec;
 import dev.muster.sharding.request.WireFields;
 import dev.muster.sharding.storage.StoredPatch.FollowUp;

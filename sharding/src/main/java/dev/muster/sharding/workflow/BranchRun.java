@@ -1,6 +1,7 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.saga.Decisions;
 import dev.muster.sharding.saga.FanOutState.ActiveBranch;
 import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.SagaPhase;
@@ -26,8 +27,11 @@ final class BranchRun<P> extends StepRun<P> {
     /** The step to which a branch belongs. Its turn tells the branches of different steps and passes apart. */
     record Owner<P>(MainRun<P> main, String step, int turn, int pass, List<String> keys) {}
 
-    BranchRun(Owner<P> owner, ActiveBranch stored, StepDefinition<P, ?> definition) {
-        super(new Saga(new StepGraph(List.of(policyOf(owner, stored, definition))), stored.progress()));
+    BranchRun(Owner<P> owner, ActiveBranch stored, StepDefinition<P, ?> definition, Decisions decisions) {
+        super(new Saga(
+                new StepGraph(List.of(policyOf(owner, stored, definition))),
+                stored.progress(),
+                decisions.otherFailuresOf(tagOf(owner, stored.index(), stored.progress()))));
         this.owner = owner;
         this.stored = stored;
         this.definition = definition;
@@ -54,7 +58,11 @@ final class BranchRun<P> extends StepRun<P> {
 
     @Override
     String tag() {
-        return owner.turn() + ":" + index() + ":" + progress().turn();
+        return tagOf(owner, index(), progress());
+    }
+
+    private static String tagOf(Owner<?> owner, int index, SagaProgress progress) {
+        return owner.turn() + ":" + index + ":" + progress.turn();
     }
 
     @Override

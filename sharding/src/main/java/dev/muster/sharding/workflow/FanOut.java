@@ -51,7 +51,8 @@ final class FanOut<P> {
         BranchRun<P> branch = new BranchRun<>(
                 owner,
                 stored,
-                context.definition().findBranch(owner.step(), owner.keys().get(stored.index())));
+                context.definition().findBranch(owner.step(), owner.keys().get(stored.index())),
+                transition.before().currentDecisions());
         active.add(branch);
         transition.onBranchAdded(branch);
         return branch;
@@ -76,11 +77,21 @@ final class FanOut<P> {
         if (!active.isEmpty()) {
             reportPendingBranches();
         } else if (isCompensation || (started == owner.keys().size() && !isIncomplete)) {
+            if (!isCompensation) {
+                transition.standingBranches().clear(owner.step());
+            }
             saga.onStepSucceeded(owner.turn(), context.nowMillis());
         } else {
+            completed.forEach(this::recordIfStanding);
             saga.onBranchesFailed(context.nowMillis());
         }
         return active.isEmpty();
+    }
+
+    private void recordIfStanding(CompletedBranch branch) {
+        if (saga.canContinue() && branch.childType().isEmpty()) {
+            transition.standingBranches().record(owner.step(), owner.keys().get(branch.index()));
+        }
     }
 
     /** Treats the step as completed or compensated without waiting for the branches in progress. */
@@ -117,13 +128,24 @@ final class FanOut<P> {
                     && !branch.saga().isFailing()
                     && branch.progress().phase() == SagaPhase.RUNNING) {
                 SagaHistory.Failure failure = saga.failure();
-                branch.saga().fail(failure.cause(), failure.reason(), context.nowMillis());
+                if (wouldCompensateUnsentCall(branch)) {
+                    branch.saga().failWithoutEffect(failure.cause(), failure.reason(), context.nowMillis());
+                } else {
+                    branch.saga().fail(failure.cause(), failure.reason(), context.nowMillis());
+                }
                 if (branch.hasChild()) {
                     branch.onChildAborted();
                     transition.undoChild(branch);
                 }
             }
         }
+    }
+
+    /** A call that was returned in this transition starts only after the commit. */
+    private static boolean wouldCompensateUnsentCall(BranchRun<?> branch) {
+        return branch.action() instanceof StepAction.Call
+                && !branch.progress().isUnclear()
+                && branch.definition().toPolicy().canUndoUnknownOutcome();
     }
 
     private static String describe(BranchRun<?> branch, String reason) {
@@ -151,6 +173,8 @@ final class FanOut<P> {
         }
         if (isCompensation && !completed.isEmpty()) {
             CompletedBranch last = completed.remove(completed.size() - 1);
+            recordIfStanding(last); // A release may have added or removed its compensation in the meantime.
+
             SagaProgress done = SagaProgress.completed(
                     StepRun.pathOf(owner.step(), owner.keys().get(last.index())));
             SagaHistory.Failure failure = saga.failure();

@@ -12,7 +12,14 @@ final class MainRun<P> extends StepRun<P> {
     private final WorkflowState<P> before;
 
     MainRun(WorkflowContext<P> context, WorkflowState<P> before) {
-        super(new Saga(context.definition().graph(), before.progress(), before.flowOrEmpty(), before.historyOrEmpty()));
+        super(new Saga(
+                context.definition().graph(),
+                before.progress(),
+                before.flowOrEmpty(),
+                before.historyOrEmpty(),
+                before.currentDecisions().route(),
+                before.currentDecisions()
+                        .otherFailuresOf(Integer.toString(before.progress().turn()))));
         this.context = context;
         this.before = before;
     }

@@ -12,6 +12,7 @@ import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.saga.SagaProgress;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -40,6 +41,7 @@ public final class ServiceCallAttempt {
     /** A pipe must deliver exactly one request, so this is set to null when that request is delivered. */
     private final AtomicReference<@Nullable PipeSink> pipe;
 
+    private final CompletableFuture<Boolean> success = new CompletableFuture<>();
     private volatile Runnable interrupt = () -> {};
     private volatile boolean hadNoEffect;
 
@@ -112,6 +114,11 @@ public final class ServiceCallAttempt {
         }
     }
 
+    @SuppressWarnings("FutureReturnValueIgnored") // Nothing depends on the action.
+    void whenSucceeded(Runnable action) {
+        success.thenRun(action);
+    }
+
     boolean hadNoEffect() {
         return hadNoEffect;
     }
@@ -123,6 +130,9 @@ public final class ServiceCallAttempt {
                 ? ""
                 : isRejected ? String.valueOf(cause.getMessage()) : StepInvoker.describeFailure(cause);
         Result result = cause == null ? Result.success(value) : isRejected ? Result.rejection(reason) : null;
+        if (cause == null) {
+            success.complete(true);
+        }
         hadNoEffect = cause != null && target.provesNoEffect().test(cause);
         Consumer<Supplier<Object>> openPipe = pipe.getAndSet(null);
         if (openPipe != null) {

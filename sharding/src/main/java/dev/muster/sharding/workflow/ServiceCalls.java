@@ -4,9 +4,14 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.behavior.BehaviorOutput;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** The attempts that one workflow instance has in flight to external services, by idempotency key. Not thread safe. */
@@ -15,6 +20,12 @@ final class ServiceCalls {
 
     private final WorkflowContext<?> context;
     private final Map<String, ServiceCallAttempt> attempts = new HashMap<>();
+
+    /** When each attempt that repeats an interrupted one times out. The stored timeout is that of the earlier one. */
+    private final Map<String, Instant> resumedTimeouts = new HashMap<>();
+
+    /** The interrupted calls that the step function has not returned again. */
+    private final Set<String> interrupted = new HashSet<>();
 
     ServiceCalls(WorkflowContext<?> context) {
         this.context = context;
@@ -43,11 +54,44 @@ final class ServiceCalls {
                     context::stepResults,
                     this::sendRetryToSelf);
             attempts.put(target.idempotencyKey(), attempt);
+            if (isResumed) {
+                resumedTimeouts.put(
+                        target.idempotencyKey(), context.behavior().now().plus(WorkflowReminders.CALL_TIMEOUT));
+            }
             call.start().accept(attempt);
         }));
     }
 
+    /** Returns the time that a resumed attempt has left, or null if it has none or the attempt was not resumed. */
+    @Nullable
+    Duration remainingTime(String idempotencyKey) {
+        Instant timeout = resumedTimeouts.get(idempotencyKey);
+        Instant now = context.behavior().now();
+        return timeout != null && timeout.isAfter(now) ? Duration.between(now, timeout) : null;
+    }
+
+    /** Logs a warning if the attempt that is in flight succeeds after all. */
+    void assumeNoEffect(String idempotencyKey) {
+        ServiceCallAttempt attempt = attempts.get(idempotencyKey);
+        if (attempt != null) {
+            attempt.whenSucceeded(() -> LOG.warn(
+                    "The call with the idempotency key [{}] of workflow {} succeeded after an operator had declared it ineffective. It is not compensated; reverse it at the service",
+                    idempotencyKey,
+                    context.name()));
+        }
+    }
+
+    void markInterrupted(String idempotencyKey) {
+        interrupted.add(idempotencyKey);
+    }
+
+    boolean isInterrupted(String idempotencyKey) {
+        return interrupted.contains(idempotencyKey);
+    }
+
     void abandon(String idempotencyKey) {
+        resumedTimeouts.remove(idempotencyKey);
+        interrupted.remove(idempotencyKey);
         ServiceCallAttempt attempt = attempts.remove(idempotencyKey);
         if (attempt != null) {
             attempt.abandon();

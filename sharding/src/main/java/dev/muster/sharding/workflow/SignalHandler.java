@@ -64,7 +64,9 @@ final class SignalHandler<P> {
     }
 
     private boolean isCurrent(StepDefinition<P, ?> step) {
-        return progress.phase() == SagaPhase.RUNNING && step.name().equals(progress.step());
+        return progress.phase() == SagaPhase.RUNNING
+                && step.name().equals(progress.step())
+                && !progress.isBetweenSteps();
     }
 
     /** Returns the name of the stored signal that its reminder is delivering, or null if this signal is a new one. */

@@ -187,14 +187,9 @@ public final class StepDefinition<P, R> {
                 || !firstBackoff.equals(DEFAULT_BACKOFF);
     }
 
-    /** Returns whether the next step is unknown until a choice or a signal has selected one of several. */
-    boolean selectsSuccessor() {
-        return lacksOwnSuccessor() && choices.stream().distinct().count() > 1;
-    }
-
     /** If a choice or a signal always selects the target, the step that is declared next is not a successor. */
     private boolean lacksOwnSuccessor() {
-        return next == null && !choices.isEmpty() && condition == null && choices.size() >= signals.size();
+        return !choices.isEmpty() && condition == null && choices.size() >= signals.size();
     }
 
     StepPolicy toPolicy() {
@@ -217,6 +212,14 @@ public final class StepDefinition<P, R> {
             return new StepAction.ConditionFalse();
         }
         return branches == null ? stepFunction.apply(plan) : branches.start(plan);
+    }
+
+    /** Evaluates only the condition or the choice. Returns {@code Nothing} for a step that would act. */
+    StepAction preview(P plan) {
+        if (condition != null && !condition.test(plan)) {
+            return new StepAction.ConditionFalse();
+        }
+        return kind == Kind.CHOICE ? stepFunction.apply(plan) : new StepAction.Nothing();
     }
 
     StepAction runCompensationFunction(P plan, UndoContext context) {

@@ -15,6 +15,7 @@ import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
 import dev.muster.sharding.workflow.StepInvoker.KeepResult;
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -64,7 +65,7 @@ public final class StepInputs<P> {
         } else if (progress.isStuck()) {
             context.registerAsStuck(context.status(), transition.longestBackoffMillis());
         }
-        boolean needsRetry = isSignalWaitObsolete();
+        boolean needsRetry = isSignalWaitObsolete() || progress.isBetweenSteps();
         for (StepRun<P> run : transition.activeRuns()) {
             if (run.progress().awaited() != AwaitedInput.CALL || run.definition() == null) {
                 continue;
@@ -73,6 +74,9 @@ public final class StepInputs<P> {
                 needsRetry = true;
             } else if (transition.evaluate(run) instanceof StepAction.Call call) {
                 context.calls().startAfterCommit(call, run, true);
+            } else {
+                context.calls().markInterrupted(run.idempotencyKey());
+                needsRetry = true;
             }
         }
         if (needsRetry) {
@@ -95,10 +99,22 @@ public final class StepInputs<P> {
                 : !step.waitsForSignal() || progress.isStuck() || transition.findStoredSignal(step) != null;
     }
 
+    /** Fails the current step if it is overdue by the deadline that this release declares. */
     public Effect<Void> onStepDeadline(int stepTurn) {
         SagaProgress progress = main.progress();
         if (stepTurn != progress.turn() || progress.phase() != SagaPhase.RUNNING) {
             return new Effect.Done();
+        }
+        Duration delay =
+                WorkflowReminders.delayOfDeadline(main, context.behavior().now().toEpochMilli());
+        if (delay != null) {
+            return transition
+                    .toWrite()
+                    .remind(
+                            WorkflowReminders.DEADLINE_REMINDER,
+                            delay,
+                            context.host().createDeadlineRequest(stepTurn))
+                    .thenDone();
         }
         failStep(UndoContext.Cause.TIMED_OUT, "the step [" + progress.step() + "] was not done in time");
         return transition.toWrite().thenDone();
@@ -148,7 +164,12 @@ public final class StepInputs<P> {
         }
         SagaProgress progress = run.progress();
         StepDefinition<P, ?> step = run.definition();
-        if (progress.phase() != SagaPhase.RUNNING || progress.awaited() != AwaitedInput.TIME || step == null) {
+        Duration remaining = context.calls().remainingTime(run.idempotencyKey());
+        if (remaining != null) {
+            run.setRemainingCallTime(remaining);
+        } else if (context.calls().isInterrupted(run.idempotencyKey())) {
+            run.saga().onCallInterrupted();
+        } else if (progress.phase() != SagaPhase.RUNNING || progress.awaited() != AwaitedInput.TIME || step == null) {
             run.saga().onWakeup(progress.turn(), context.nowMillis());
         } else if (step.kind() == WorkflowGraph.Kind.ACTION) {
             transition.completeWithoutResult(run);
@@ -179,7 +200,7 @@ public final class StepInputs<P> {
     @Nullable
     Result findPendingResult(StepRun<P> run) {
         boolean isObsolete = run instanceof BranchRun<P> branch && branch.isChildAborted();
-        return run.definition() == null || isObsolete
+        return run.definition() == null || isObsolete || run.progress().isBetweenSteps()
                 ? null
                 : context.stepResults().get(run.idempotencyKey());
     }

@@ -3,12 +3,16 @@ package dev.muster.sharding.workflow;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.saga.WorkflowState;
 import dev.muster.sharding.workflow.StepAction.StepFunctionFailed;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,28 +53,48 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
     }
 
     /**
-     * Runs the step's {@code keep} function, if it has one, and checks that the new plan can be stored as part of
-     * {@code state}.
+     * Runs the step's {@code keep} function, if it has one. The function gets a copy of the plan, because it may change
+     * that in place and then fail or run again.
+     *
+     * @param checkChange receives the new plan and the encoding of the old one if they differ, and throws if the change
+     *     cannot be stored
      */
     <P> KeepResult<P> applyResultToPlan(
-            StepDefinition<P, ?> step, WorkflowState<P> state, P plan, @Nullable Object result) {
+            StepDefinition<P, ?> step, P plan, @Nullable Object result, BiConsumer<P, byte[]> checkChange) {
         if (!step.hasKeepFunction()) {
             return new KeepResult<>(plan, null, false);
         }
+        byte[] encoded;
         P newPlan;
         try {
-            newPlan = step.runKeepFunction(plan, result);
+            encoded = encodePlan(plan);
+            newPlan = step.runKeepFunction(decodePlan(encoded), result);
         } catch (Throwable thrown) {
             logFailure("Function keep(...)", step, thrown);
             return new KeepResult<>(plan, describeFailure(thrown), false);
         }
         try {
-            requireStorable(state.withPlan(newPlan));
+            if (Arrays.equals(encoded, encodePlan(newPlan))) {
+                return new KeepResult<>(plan, null, false);
+            }
+            checkChange.accept(newPlan, encoded);
             return new KeepResult<>(newPlan, null, false);
-        } catch (Throwable thrown) { // The plan's constructor, accessors and equals method are user code too.
+        } catch (Throwable thrown) { // The plan's constructor and accessors are user code too.
             return new KeepResult<>(
                     plan, "the result of [" + step.name() + "] cannot be stored: " + describeFailure(thrown), true);
         }
+    }
+
+    private <P> byte[] encodePlan(P plan) {
+        return protocol.encodeState(WorkflowState.<P>notStarted().withInitialPlan(plan, 0))
+                .cbor()
+                .bytes();
+    }
+
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // The bytes come from a plan of this workflow.
+    <P> P decodePlan(byte[] encoded) {
+        return Objects.requireNonNull(
+                ((WorkflowState<P>) protocol.decodeState(new EncodedValue(protocol.name(), new Cbor(encoded)))).plan());
     }
 
     /**

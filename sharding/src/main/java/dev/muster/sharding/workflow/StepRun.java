@@ -3,6 +3,7 @@ package dev.muster.sharding.workflow;
 import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,9 @@ abstract class StepRun<P> {
 
     /** What the step function returned last in this transition. */
     private StepAction action = new StepAction.Nothing();
+
+    /** The time that a resumed attempt has left, if the timeout of the interrupted one has just passed. */
+    private @Nullable Duration remainingCallTime;
 
     StepRun(Saga saga) {
         this.saga = saga;
@@ -53,6 +57,14 @@ abstract class StepRun<P> {
     /** Returns the progress as of the start of the transition. */
     final SagaProgress previous() {
         return previous;
+    }
+
+    final @Nullable Duration remainingCallTime() {
+        return remainingCallTime;
+    }
+
+    final void setRemainingCallTime(Duration time) {
+        remainingCallTime = time;
     }
 
     final StepAction action() {

@@ -5,9 +5,12 @@ import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.saga.Decisions;
 import dev.muster.sharding.saga.FanOutState;
 import dev.muster.sharding.saga.FlowState;
+import dev.muster.sharding.saga.NextStep;
 import dev.muster.sharding.saga.ParentLink;
+import dev.muster.sharding.saga.PinnedPlan;
 import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.SagaHistory;
 import dev.muster.sharding.saga.SagaPhase;
@@ -15,10 +18,13 @@ import dev.muster.sharding.saga.SagaProgress;
 import dev.muster.sharding.saga.WorkflowState;
 import dev.muster.sharding.workflow.StepInvoker.KeepResult;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,8 +47,11 @@ final class Transition<P> {
     private final WorkflowContext<P> context;
     private final WorkflowState<P> before;
     private final MainRun<P> main;
+    private final StandingBranches<P> standingBranches;
+    private PinnedPlans pinnedPlans;
     private @Nullable P plan;
     private @Nullable FanOut<P> fanOut;
+    private boolean repeatsReport;
 
     /** Every branch that was in progress at some point of this transition, in the order of their start. */
     private final List<BranchRun<P>> branches = new ArrayList<>();
@@ -57,6 +66,9 @@ final class Transition<P> {
         this.before = before;
         this.main = new MainRun<>(context, before);
         this.plan = before.currentPlan();
+        this.standingBranches = new StandingBranches<>(context, this::plan, before.currentDecisions());
+        this.pinnedPlans = new PinnedPlans(before.currentDecisions().pinnedPlans());
+        main.saga().setLookahead(this::lookAhead);
         FanOutState stored = before.activeFanOut();
         this.fanOut = stored == null ? null : new FanOut<>(this, stored);
     }
@@ -71,6 +83,10 @@ final class Transition<P> {
 
     MainRun<P> main() {
         return main;
+    }
+
+    StandingBranches<P> standingBranches() {
+        return standingBranches;
     }
 
     boolean hasActiveBranches() {
@@ -118,6 +134,15 @@ final class Transition<P> {
         return childMessages;
     }
 
+    /** Makes a finished child report its end again. */
+    void repeatReport() {
+        repeatsReport = true;
+    }
+
+    boolean repeatsReport() {
+        return repeatsReport;
+    }
+
     Set<String> usedSignals() {
         return usedSignals;
     }
@@ -134,10 +159,73 @@ final class Transition<P> {
         if (run.progress().phase() != SagaPhase.RUNNING) {
             return new KeepResult<>(plan(), null, false);
         }
-        KeepResult<P> kept =
-                context.invoker().applyResultToPlan(Objects.requireNonNull(run.definition()), before, plan(), result);
+        StepDefinition<P, ?> step = Objects.requireNonNull(run.definition());
+        if (step.branches() != null) {
+            return new KeepResult<>(
+                    plan(),
+                    "the step [" + step.name() + "] had no branches when it ran, so this release cannot use its result",
+                    false);
+        }
+        KeepResult<P> kept = context.invoker().applyResultToPlan(step, plan(), result, (newPlan, oldPlan) -> {
+            PinnedPlans pinned = pinForOtherCalls(run, oldPlan);
+            context.invoker().requireStorable(before.withPlan(newPlan).withSaga(main.saga(), decisions(pinned)));
+            pinnedPlans = pinned;
+        });
         plan = kept.plan();
         return kept;
+    }
+
+    private PinnedPlans pinForOtherCalls(StepRun<P> finishing, byte[] oldPlan) {
+        Set<String> needed = new HashSet<>();
+        List<String> unpinned = new ArrayList<>();
+        for (BranchRun<P> branch : activeBranches()) {
+            // A call whose result is too large to store gives up its plan, or two such calls would block each other.
+            if (!branch.equals(finishing) && branch.progress().awaited() != AwaitedInput.NONE) {
+                needed.add(branch.tag());
+                if (!pinnedPlans.contains(branch.tag()) && hasAttemptedCall(branch)) {
+                    unpinned.add(branch.tag());
+                }
+            }
+        }
+        return pinnedPlans.retain(needed).with(unpinned, oldPlan);
+    }
+
+    private boolean hasAttemptedCall(BranchRun<P> branch) {
+        SagaProgress progress = branch.progress();
+        return progress.awaited() == AwaitedInput.CALL
+                || (progress.awaited() == AwaitedInput.RETRY
+                        && (progress.isUnclear() || evaluate(branch) instanceof StepAction.Call));
+    }
+
+    private P planFor(StepRun<P> run) {
+        return pinnedPlans.contains(run.tag()) ? context.invoker().decodePlan(pinnedPlans.get(run.tag())) : plan();
+    }
+
+    private @Nullable Decisions decisions(PinnedPlans pinned) {
+        if (main.progress().step().isEmpty()) {
+            return null;
+        }
+        SortedMap<String, Integer> otherFailures = new TreeMap<>();
+        activeRuns().forEach(run -> otherFailures.put(run.tag(), run.saga().otherFailures()));
+        List<PinnedPlan> plans = pinned.retain(otherFailures.keySet()).versions();
+        otherFailures.values().removeIf(count -> count == 0);
+        return new Decisions(
+                main.progress().turn(), main.saga().route(), otherFailures, plans, standingBranches.toStored());
+    }
+
+    private NextStep lookAhead(String name) {
+        StepDefinition<P, ?> step = Objects.requireNonNull(context.definition().find(name));
+        StepAction action = context.invoker().run(step, () -> step.preview(plan()));
+        if (action instanceof StepAction.StepFunctionFailed failed) {
+            return NextStep.open("it is unknown whether [" + name + "] would still run: " + failed.reason());
+        }
+        if (action instanceof StepAction.Choice choice) {
+            return NextStep.at(choice.target());
+        }
+        return NextStep.at(
+                action instanceof StepAction.ConditionFalse
+                        ? context.definition().graph().successorOf(name)
+                        : name);
     }
 
     /** Completes a step that did nothing or has paused, unless its {@code keep} function fails. */
@@ -160,7 +248,15 @@ final class Transition<P> {
                 ? "the step no longer waits for the signal that was stored for it"
                 : keep(main, signal).failure();
         if (signalCase != null && failure == null) {
-            main.saga().onStepSucceeded(main.progress().turn(), signalCase.target(), context.nowMillis());
+            main.saga()
+                    .onStepSucceeded(
+                            main.progress().turn(),
+                            Objects.requireNonNullElse(
+                                    signalCase.target(),
+                                    context.definition()
+                                            .graph()
+                                            .successorOf(main.progress().step())),
+                            context.nowMillis());
             return true;
         }
         main.saga().onUserCodeFailed(Objects.requireNonNull(failure));
@@ -216,7 +312,8 @@ final class Transition<P> {
                             .filter(name -> saga.canContinue() && !usedSignals.contains(name))
                             .toList()));
         }
-        return new TransitionWriter<>(this, (plan == null ? before : before.withPlan(plan)).withSaga(saga))
+        return new TransitionWriter<>(
+                        this, (plan == null ? before : before.withPlan(plan)).withSaga(saga, decisions(pinnedPlans)))
                 .prepareWrite();
     }
 
@@ -226,6 +323,7 @@ final class Transition<P> {
         StepDefinition<P, ?> step = context.definition().find(previous.step());
         if (step != null
                 && previous.phase() == SagaPhase.RUNNING
+                && !previous.isBetweenSteps()
                 && previous.turn() != main.progress().turn()) {
             String stored = findStoredSignal(step);
             if (stored != null) {
@@ -259,6 +357,12 @@ final class Transition<P> {
         SagaProgress progress = run.progress();
         StepAction action = evaluate(run);
         run.setAction(action);
+        if (run.equals(main) && progress.phase() == SagaPhase.RUNNING) {
+            standingBranches.onStepReached(progress.step(), action);
+        }
+        if (action instanceof StepAction.AwaitSignal) {
+            saga.onWaitStarted();
+        }
         long nowMillis = context.nowMillis();
         if (action instanceof StepAction.Nothing) {
             completeWithoutResult(run);
@@ -286,10 +390,12 @@ final class Transition<P> {
         if (progress.phase() == SagaPhase.UNDOING) {
             return context.invoker().run(step, () -> evaluateCompensation(run, step));
         }
-        // The condition is not checked again for a step that may have taken effect.
-        boolean checksCondition = !progress.isUnclear()
-                && !(progress.awaited() == AwaitedInput.CALL && !run.saga().shouldRunStepFunction());
-        return context.invoker().run(step, () -> checkLimits(step.runStepFunction(plan(), checksCondition)));
+
+        return context.invoker()
+                .run(
+                        step,
+                        () -> checkLimits(
+                                step.runStepFunction(planFor(run), !run.saga().isPastCondition())));
     }
 
     private StepAction evaluateCompensation(StepRun<P> run, StepDefinition<P, ?> step) {
@@ -302,7 +408,7 @@ final class Transition<P> {
         }
         SagaHistory.Failure failure = main.saga().failure();
         StepAction action = step.runCompensationFunction(
-                plan(),
+                planFor(run),
                 new UndoContext(
                         failure.cause(), failure.step(), failure.reason(), run.idempotencyKey(SagaPhase.RUNNING)));
         if (action instanceof StepAction.StartChild) {
@@ -351,6 +457,17 @@ final class Transition<P> {
             FlowState flow = main.saga().flow();
             String step = main.progress().step();
             List<String> keys = action instanceof StepAction.StartBranches start ? start.keys() : List.of("");
+            if (!flow.fanOuts().containsKey(step)) {
+                int count = keys.size();
+                keys = standingBranches.retainOutstanding(step, keys);
+                if (keys.size() < count) {
+                    main.saga()
+                            .addHistoryEntry(
+                                    "left out " + (count - keys.size()) + " of " + count
+                                            + " branches, whose effect stands",
+                                    context.nowMillis());
+                }
+            }
             fanOut = new FanOut<>(
                     this, flow.fanOuts().getOrDefault(step, FanOutState.notStarted(flow.passOf(step), keys)));
         }

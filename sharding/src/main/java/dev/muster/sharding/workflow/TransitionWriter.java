@@ -50,7 +50,7 @@ final class TransitionWriter<P> {
             context.signals().deleteObsolete(write, transition.main().saga(), transition.usedSignals());
         }
         new WorkflowReminders<>(transition, write, after).update();
-        if (after.progress().isFinished() && hasLeftStep) {
+        if (after.progress().isFinished() && (hasLeftStep || transition.repeatsReport())) {
             announceEnd();
         }
         return write;

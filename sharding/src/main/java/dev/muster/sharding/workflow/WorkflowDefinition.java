@@ -124,7 +124,7 @@ public final class WorkflowDefinition<P> {
                 "is a branch, and must be passed to parallel(...)");
         for (StepDefinition<P, ?> step : steps.values()) {
             StepPolicy policy = step.toPolicy();
-            for (String target : graph().allTargets(policy)) {
+            for (String target : graph().allTargets(step.name())) {
                 require(
                         target.equals(StepGraph.END) || steps.containsKey(target),
                         step::name,

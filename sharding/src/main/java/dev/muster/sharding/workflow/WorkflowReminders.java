@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WorkflowReminders<P> {
     /** An attempt that takes longer than this counts as failed. If its result arrives later, it is still used. */
-    private static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
+    static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
 
     /**
      * The minimum interval at which a workflow that waits for a signal wakes up, to detect that a new release has
@@ -34,6 +34,9 @@ public final class WorkflowReminders<P> {
      * stuck-workflow registry.
      */
     private static final long MIN_STUCK_RENEWAL_MILLIS = 60_000;
+
+    /** The minimum interval at which a deadline that is not declared is checked again, in case of a rollback. */
+    private static final long MIN_DEADLINE_RECHECK_MILLIS = 60_000;
 
     private static final String WAKEUP_REMINDER = "workflow: next";
     public static final String DEADLINE_REMINDER = "workflow: deadline";
@@ -94,6 +97,8 @@ public final class WorkflowReminders<P> {
             return pause.duration();
         } else if (next.awaited() == AwaitedInput.CALL && action instanceof Call) {
             return CALL_TIMEOUT;
+        } else if (next.awaited() == AwaitedInput.CALL && run.remainingCallTime() != null) {
+            return run.remainingCallTime();
         } else if (next.awaited() == AwaitedInput.VALUE && action instanceof AwaitSignal) {
             return Duration.ofMillis(Math.max(MIN_SIGNAL_RECHECK_MILLIS, (nowMillis - next.sinceMillis()) / 4));
         } else if (next.failures() > 0 && (next.failures() != previous.failures() || next.turn() != previous.turn())) {
@@ -110,6 +115,21 @@ public final class WorkflowReminders<P> {
                 || (progress.awaited() != AwaitedInput.ANSWER && progress.awaited() != AwaitedInput.NONE);
     }
 
+    /**
+     * Returns when to check a stored deadline again because a release has extended or dropped it, or null if it holds.
+     */
+    static @Nullable Duration delayOfDeadline(StepRun<?> run, long nowMillis) {
+        StepDefinition<?, ?> step = run.definition();
+        Duration timeout = step == null ? null : step.timeout();
+        long waitedMillis = nowMillis - run.progress().sinceMillis();
+        if (timeout == null) {
+            return Duration.ofMillis(Math.max(MIN_DEADLINE_RECHECK_MILLIS, waitedMillis / 4));
+        }
+        Duration left = timeout.minusMillis(Math.max(0, waitedMillis));
+        // The wait is negative only if the workflow overrides now().
+        return waitedMillis < 0 || left.compareTo(Duration.ZERO) <= 0 ? null : left;
+    }
+
     private void updateDeadline() {
         Duration timeout = timeoutOf(after.progress());
         if (timeout != null) {
@@ -117,14 +137,15 @@ public final class WorkflowReminders<P> {
                     DEADLINE_REMINDER,
                     timeout,
                     context.host().createDeadlineRequest(after.progress().turn()));
-        } else if (timeoutOf(before.progress()) != null) {
+        } else if (context.signals().contains(DEADLINE_REMINDER)) {
             write.cancelReminder(DEADLINE_REMINDER);
         }
     }
 
     private @Nullable Duration timeoutOf(SagaProgress progress) {
-        StepDefinition<P, ?> step =
-                progress.phase() == SagaPhase.RUNNING ? context.definition().find(progress.step()) : null;
+        StepDefinition<P, ?> step = progress.phase() == SagaPhase.RUNNING && !progress.isBetweenSteps()
+                ? context.definition().find(progress.step())
+                : null;
         return step == null ? null : step.timeout();
     }
 
@@ -136,8 +157,10 @@ public final class WorkflowReminders<P> {
         }
         if (retention != null && isErasable(after) && !isErasable(before)) {
             write.remind(ERASURE_REMINDER, retention, Workflow.forget());
-        } else if (before.progress().phase() == SagaPhase.NEW && before.flow() != null && after.plan() != null) {
-            write.cancelReminder(ERASURE_REMINDER); // It was set for the signals that arrived before the start.
+        } else if (before.progress().phase() == SagaPhase.NEW
+                && context.signals().contains(ERASURE_REMINDER)
+                && after.plan() != null) {
+            write.cancelReminder(ERASURE_REMINDER); // It was set for the requests that arrived before the start.
         }
     }
 

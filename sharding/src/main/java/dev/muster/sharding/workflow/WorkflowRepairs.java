@@ -7,13 +7,15 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.behavior.StepResults.Result;
 import dev.muster.sharding.saga.AwaitedInput;
-import dev.muster.sharding.saga.FanOutState;
 import dev.muster.sharding.saga.ParentLink;
 import dev.muster.sharding.saga.Saga;
+import dev.muster.sharding.saga.SagaHistory;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.saga.StepGraph;
 import dev.muster.sharding.saga.WorkflowState;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Handles one request that intervenes in a workflow: a retry, a skip or an undo, by an operator or by the parent. */
@@ -53,7 +55,11 @@ public final class WorkflowRepairs<P> {
         if (inputs.tryPendingResult(run)) {
             return true;
         }
-        if (inputs.isSignalWaitObsolete()) {
+        if (context.calls().isInterrupted(run.idempotencyKey())) {
+            run.saga().onCallInterrupted();
+            return true;
+        }
+        if (inputs.isSignalWaitObsolete() || current.isBetweenSteps()) {
             saga.onWakeup(current.turn(), context.nowMillis());
             return true;
         }
@@ -65,14 +71,16 @@ public final class WorkflowRepairs<P> {
         return canRetry;
     }
 
-    public Effect<WorkflowStatus> onSkip(String step) {
+    /** Skips a step or branch. The workflow continues at {@code target}, or at the only successor if that is null. */
+    public Effect<WorkflowStatus> onSkip(String step, @Nullable String target) {
         List<? extends StepRun<P>> runs = findRuns(step);
         if (runs.isEmpty()) {
             return reject("is not at the step [" + step + "]");
         }
         StepDefinition<P, ?> definition = transition.main().definition();
-        if (definition != null && definition.selectsSuccessor() && progress.phase() == SagaPhase.RUNNING) {
-            return reject("cannot skip [" + step + "], because only that step can choose the next one");
+        String problem = findProblemWithTarget(step, target);
+        if (problem != null) {
+            return reject("cannot skip [" + step + "], because " + problem);
         }
         boolean isWholeStep = step.equals(progress.step());
         boolean skipsOnlyStuck = isWholeStep && runs.size() > 1;
@@ -88,24 +96,70 @@ public final class WorkflowRepairs<P> {
                     + "when the workflow is stuck");
         }
         LOG.info("Workflow {} is skipping step [{}] on request", context.name(), step);
-        saga.addHistoryEntry("skip requested for [" + step + "]", context.nowMillis());
-        if (definition != null && definition.branches() != null && isStuckBeforeAnyAction()) {
-            // Records that no branch has run, so that none has to be compensated.
-            saga.setFlow(saga.flow()
-                    .withFanOut(step, FanOutState.notStarted(saga.flow().passOf(step), List.of())));
+        saga.addHistoryEntry(
+                SagaHistory.SKIP_REQUESTED + " for [" + step + "]"
+                        + (target == null ? "" : target.isEmpty() ? " to the end" : " to [" + target + "]"),
+                context.nowMillis());
+        if (target != null) {
+            saga.nameTarget(target, context.nowMillis());
         }
         if (definition == null && isWholeStep && transition.hasActiveBranches()) {
             transition.abandonBranches();
-        } else {
-            skipped.forEach(run -> run.saga().onStepSucceeded(run.progress().turn(), context.nowMillis()));
+        } else if (!progress.isBetweenSteps()) {
+            skipped.forEach(this::skip);
         }
         return transition.toWrite().thenReply(context::statusOf);
     }
 
-    private boolean isStuckBeforeAnyAction() {
-        return progress.phase() == SagaPhase.RUNNING
-                && progress.awaited() == AwaitedInput.RETRY
-                && !progress.isUnclear();
+    private @Nullable String findProblemWithTarget(String step, @Nullable String target) {
+        if (target == null) {
+            return saga.needsTarget() && step.equals(progress.step())
+                    ? (progress.isBetweenSteps() || context.isStepMissing(progress)
+                                    ? "the next step is open"
+                                    : "only that step can choose the next one")
+                            + "; name it with skip(step, target) or --to"
+                    : null;
+        }
+        if (!step.equals(progress.step())) {
+            return "a branch has no next step";
+        }
+        if (!progress.isBetweenSteps() && (progress.phase() != SagaPhase.RUNNING || !saga.canContinue())) {
+            return "it is being undone, so no step can follow";
+        }
+        if (target.equals(StepGraph.END)) {
+            return null;
+        }
+        if (context.definition().find(target) == null) {
+            return "[" + target + "] is not one of the steps "
+                    + context.definition().stepNames();
+        }
+        boolean isOwnStep = target.equals(step)
+                && !progress.isBetweenSteps()
+                && !context.definition().graph().isRepeatable(step);
+        return isOwnStep || saga.isCompletedForGood(target) ? "[" + target + "] cannot run a second time" : null;
+    }
+
+    private void skip(StepRun<P> run) {
+        if (mayHaveRun(run)) {
+            run.saga().onStepSucceeded(run.progress().turn(), context.nowMillis());
+            return;
+        }
+        if (run instanceof BranchRun<P> branch) {
+            transition.standingBranches().record(progress.step(), branch.key());
+        }
+        run.saga().onSkippedWithoutEffect(context.nowMillis());
+    }
+
+    /** A step has not run if its function fails, or if all attempts at its call are known to have had no effect. */
+    private boolean mayHaveRun(StepRun<P> run) {
+        SagaProgress current = run.progress();
+        if (current.phase() != SagaPhase.RUNNING
+                || current.awaited() != AwaitedInput.RETRY
+                || run.saga().isPastCondition()) {
+            return true;
+        }
+        StepAction action = run.definition() == null ? null : transition.evaluate(run);
+        return action instanceof StepAction.Nothing || action instanceof StepAction.Pause; // Only keep has failed.
     }
 
     /** Returns the runs that the name of the current step, or the path of one of its branches, refers to. */
@@ -159,7 +213,11 @@ public final class WorkflowRepairs<P> {
         if (transition.hasActiveBranches()) {
             saga.fail(Cause.REQUESTED, reason, context.nowMillis());
         }
-        unresolved.forEach(run -> run.saga().failWithoutEffect(Cause.REQUESTED, reason, context.nowMillis()));
+        for (StepRun<P> run : unresolved) {
+            String key = run.idempotencyKey();
+            context.runAfterCommit(() -> context.calls().assumeNoEffect(key));
+            run.saga().failWithoutEffect(Cause.REQUESTED, reason, context.nowMillis());
+        }
         return transition.toWrite().thenReply(this::statusAfterUndo);
     }
 
@@ -193,7 +251,9 @@ public final class WorkflowRepairs<P> {
             return reject("is not a child that can be undone");
         }
         if (mayComplete ? progress.isFinished() : progress.phase() == SagaPhase.UNDONE) {
-            return new Effect.Done(); // Its report is on the way.
+            // The report is usually on its way, but earlier versions of Muster let an operator discard it.
+            transition.repeatReport();
+            return transition.toWrite().thenDone();
         }
         if (!mayComplete) {
             saga.setFlow(saga.flow().withParent(parent.withUndoRequested()));

@@ -12,10 +12,13 @@ import dev.muster.sharding.behavior.DeferredReplyQueue;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.TaggedReplyHandler;
 import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.delivery.DeliveryEntry;
 import dev.muster.sharding.delivery.Reminders;
 import dev.muster.sharding.saga.ParentLink;
 import dev.muster.sharding.saga.Saga;
 import dev.muster.sharding.saga.WorkflowState;
+import java.time.Duration;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +30,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread safe; confined to the workflow's entity.
  */
 public final class WorkflowRunner<P> implements TaggedReplyHandler {
+    /** How long a workflow that has not been started keeps the replies that it has stored. */
+    private static final Duration UNSTARTED_RETENTION = Duration.ofHours(1);
+
+    /** Marks the wake-up that ends this time. No step has this turn, so a started workflow ignores it. */
+    private static final int EXPIRY_TURN = -1;
+
+    private final WorkflowState<P> initialState = WorkflowState.notStarted();
     private final EntityBehavior behavior;
     private final WorkflowHost<?, P> host;
     private final WorkflowDefinition<P> definition;
@@ -50,6 +60,10 @@ public final class WorkflowRunner<P> implements TaggedReplyHandler {
             throw new IllegalStateException("a workflow has no plan or status in its constructor");
         }
         return context;
+    }
+
+    public WorkflowState<P> initialState() {
+        return initialState;
     }
 
     public StepInputs<P> inputs() {
@@ -161,10 +175,34 @@ public final class WorkflowRunner<P> implements TaggedReplyHandler {
         return transition.toWrite().thenDone();
     }
 
+    /** A late message to an erased workflow stores it again, and nothing else would erase it. */
+    @Override
+    public List<DeliveryEntry> entriesForStoredReply() {
+        if (!hasOnlyReplies()) {
+            return List.of();
+        }
+        long dueMillis = behavior.now().plus(UNSTARTED_RETENTION).toEpochMilli();
+        return List.of(new DeliveryEntry.Reminder(
+                WorkflowReminders.ERASURE_REMINDER,
+                dueMillis,
+                context().encodeOwnRequest(host.createWakeupRequest(EXPIRY_TURN)),
+                ""));
+    }
+
+    private boolean hasOnlyReplies() {
+        WorkflowState<P> state = context().storedState();
+        return state.plan() == null && state.flow() == null;
+    }
+
+    public Effect<Void> onWakeup(int turn) {
+        return turn == EXPIRY_TURN && hasOnlyReplies() ? host.prepareErase().thenDone() : inputs().onWakeup(turn);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Any other instance has come from the store.
     public Effect<Void> onForget() {
         WorkflowState<P> state = context().storedState();
-        boolean hasOnlyEarlySignals = state.plan() == null && state.flow() != null;
-        if (WorkflowReminders.isErasable(state) || hasOnlyEarlySignals) {
+        boolean isStored = state != initialState || context().signals().contains(WorkflowReminders.ERASURE_REMINDER);
+        if (WorkflowReminders.isErasable(state) || (isStored && state.plan() == null)) {
             return host.prepareErase().thenDone();
         }
         return new Effect.Reject<>(context().name()

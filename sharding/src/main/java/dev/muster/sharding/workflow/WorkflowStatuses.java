@@ -91,6 +91,9 @@ public final class WorkflowStatuses {
         if (progress.step().isEmpty()) {
             return "";
         }
+        if (progress.isBetweenSteps()) {
+            return "an operator who names the step after [" + progress.step() + "]";
+        }
         if (transition.context().isStepMissing(progress)) {
             return "a release that has the step [" + progress.step() + "], or an operator who skips it";
         }

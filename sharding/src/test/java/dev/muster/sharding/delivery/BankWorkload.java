@@ -152,7 +152,7 @@ final class BankWorkload implements DeliveryWorkload {
         }
 
         List<Letter> goOn(Consumer<Saga> input) {
-            Saga saga = new Saga(RULES, stored);
+            Saga saga = new Saga(RULES, stored, 0);
             input.accept(saga);
             boolean isToBegin = saga.shouldRunStepFunction();
             if (isToBegin) {
@@ -197,7 +197,8 @@ final class BankWorkload implements DeliveryWorkload {
         List<Letter> skip() {
             if (stored.isStuck() && stored.awaited() == AwaitedInput.RETRY) {
                 book(present());
-            } else if (stored.isStuck() || !(fault == Fault.SKIPS_UNDER_WAY || new Saga(RULES, stored).canSkipStep())) {
+            } else if (stored.isStuck()
+                    || !(fault == Fault.SKIPS_UNDER_WAY || new Saga(RULES, stored, 0).canSkipStep())) {
                 return List.of();
             }
             int turn = stored.turn();

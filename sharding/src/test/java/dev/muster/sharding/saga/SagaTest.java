@@ -33,7 +33,7 @@ class SagaTest {
      */
     private record Moment(SagaProgress progress, Set<String> effects) {
         Moment after(Consumer<Saga> input) {
-            Saga saga = new Saga(RULES, progress);
+            Saga saga = new Saga(RULES, progress, 0);
             input.accept(saga);
             if (saga.shouldRunStepFunction()) {
                 boolean isCall = saga.progress().step().equals("b");
@@ -151,7 +151,8 @@ class SagaTest {
                 new StepGraph(names.stream()
                         .map(name -> new StepPolicy(name, true, 1, 1000, false, StepEdges.NONE, List.of()))
                         .toList()),
-                stored);
+                stored,
+                0);
     }
 
     @Test

@@ -1,4 +1,4 @@
-package dev.muster.sharding.storage;
+package dev.muster.sharding.codec;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

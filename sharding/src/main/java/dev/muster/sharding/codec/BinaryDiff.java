@@ -1,4 +1,4 @@
-package dev.muster.sharding.storage;
+package dev.muster.sharding.codec;
 
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A diff is a frame with the target's length and CRC-32C, followed by instructions. Each has literal bytes and then
  * the offset and length of a range of the source. Either part may be empty.
  */
-final class BinaryDiff {
+public final class BinaryDiff {
     private static final int VERSION = 1;
     private static final int BLOCK_BYTES = 2 * Long.BYTES;
     private static final int LOOKAHEAD_BYTES = 4 * BLOCK_BYTES;
@@ -51,7 +51,7 @@ final class BinaryDiff {
         }
     }
 
-    static byte[] between(byte[] source, byte[] target) {
+    public static byte[] between(byte[] source, byte[] target) {
         return new BinaryDiff(source, target).encode();
     }
 
@@ -60,7 +60,7 @@ final class BinaryDiff {
      *
      * @throws MalformedFrameException if the diff is damaged or was made for another source
      */
-    static byte[] apply(byte[] source, byte[] diff) {
+    public static byte[] apply(byte[] source, byte[] diff) {
         FrameReader in = new FrameReader(diff, VERSION);
         byte[] target = new byte[(int) in.readVarintAtMost(Integer.MAX_VALUE)];
         long checksum = in.readVarint();

@@ -1,0 +1,32 @@
+package dev.muster.sharding.saga;
+
+import dev.muster.sharding.Wire;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+
+/**
+ * What an unfinished workflow has decided, so that neither a retry nor a release decides it differently. The component
+ * names are part of the storage format.
+ *
+ * @param turn the turn in which this was stored. An earlier version of Muster drops this record or copies it unchanged,
+ *     so it applies only while the workflow is in that turn
+ * @param otherFailures the failures that were not attempts at a call, by the tag of the current step or branch
+ * @param pinnedPlans the plans with which unfinished calls were first attempted, newest first
+ * @param standingBranches for each step that has failed, the branches that took effect and have no compensation. Each
+ *     has the entity that it asked, or an empty text
+ */
+@Wire("Workflow.Decisions")
+public record Decisions(
+        int turn,
+        RouteState route,
+        SortedMap<String, Integer> otherFailures,
+        List<PinnedPlan> pinnedPlans,
+        SortedMap<String, SortedMap<String, String>> standingBranches) {
+    static final Decisions UNKNOWN =
+            new Decisions(0, RouteState.UNKNOWN, Collections.emptySortedMap(), List.of(), Collections.emptySortedMap());
+
+    public int otherFailuresOf(String tag) {
+        return otherFailures.getOrDefault(tag, 0);
+    }
+}

@@ -1,0 +1,264 @@
+package dev.muster.sharding.saga;
+
+import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.saga.RouteState.Visit;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the next step of a workflow whose graph may have changed since it took its earlier steps.
+ *
+ * <p>The route is the list of steps that the workflow has visited, each with the edge by which it left. An edge that
+ * {@linkplain StepGraph#closesLoop closes a loop} begins a new <em>round</em> and removes the loop's visits. Within one
+ * release, a workflow therefore never arrives at a step that is on its route. If it does after a release, a step that
+ * could run only once is passed over. The next step is <em>open</em>, and an operator has to name it, in these cases:
+ *
+ * <ul>
+ *   <li>The step was part of a loop, so the edge may or may not mean another round.
+ *   <li>The step is a decision, and the edge that it took is unknown or no longer declared.
+ *   <li>A step that lay ahead of the workflow now lies behind it.
+ *   <li>The current step is missing, and nothing that was stored shows what follows it.
+ * </ul>
+ */
+@Pure
+final class Route {
+    private static final String START = "";
+
+    private final StepGraph graph;
+    private final List<Visit> visits;
+    private @Nullable Visit current;
+    private List<String> ahead;
+    private @Nullable String target;
+    private boolean isTargetNamed;
+    private boolean isWaiting;
+
+    private Route(StepGraph graph, RouteState stored) {
+        this.graph = graph;
+        this.visits = new ArrayList<>(stored.visits());
+        this.current = stored.current();
+        this.ahead = stored.ahead();
+        this.target = stored.target();
+        this.isTargetNamed = stored.isTargetNamed();
+        this.isWaiting = stored.isWaiting();
+    }
+
+    /** Restores a route. An earlier version of Muster stored only the completed steps, and not their edges. */
+    static Route restore(StepGraph graph, RouteState stored, SagaProgress progress, FlowState flow) {
+        Route route = new Route(graph, stored);
+        if (stored.visits().isEmpty() && !progress.step().isEmpty()) {
+            boolean isOnRetiredPath = graph.find(progress.step()) != null && !graph.isReachable(progress.step());
+            route.visits.add(new Visit(START, null, false, false));
+            for (String step : progress.done()) {
+                if (!graph.isRepeatable(step)) {
+                    route.visits.add(new Visit(step, null, false, isOnRetiredPath || flow.passOf(step) > 1));
+                }
+            }
+            route.isWaiting = progress.awaited() == AwaitedInput.VALUE;
+        }
+        return route;
+    }
+
+    RouteState toStored(String step) {
+        return current == null && graph.find(step) != null
+                ? new RouteState(
+                        List.copyOf(visits),
+                        describe(step),
+                        List.copyOf(graph.stepsAhead(step)),
+                        target,
+                        isTargetNamed,
+                        isWaiting)
+                : new RouteState(List.copyOf(visits), current, ahead, target, isTargetNamed, isWaiting);
+    }
+
+    Route copy() {
+        return new Route(graph, toStored(START));
+    }
+
+    private Visit describe(String step) {
+        boolean isDecision = graph.isDecision(step);
+        return new Visit(step, isDecision ? null : graph.successorOf(step), isDecision, graph.isRepeatable(step));
+    }
+
+    boolean isWaiting() {
+        return isWaiting;
+    }
+
+    void onWaitStarted() {
+        isWaiting = true;
+    }
+
+    /** Returns whether a step is on the route and will not run again. */
+    boolean isPassedForGood(String step) {
+        int index = indexOf(step);
+        return index >= 0 && !visits.get(index).isInLoop() && !graph.isRepeatable(step);
+    }
+
+    /** Sets the step that follows the current one, whatever the graph declares. */
+    void nameTarget(String named) {
+        target = named;
+        isTargetNamed = true;
+    }
+
+    /** Records that the current step has ended without failing, and the step that it has chosen, if any. */
+    void onStepPassed(String step, @Nullable String chosen) {
+        if (!isTargetNamed) {
+            target = graph.isDecision(step) ? chosen : null;
+        }
+        boolean isInLoop = graph.isRepeatable(step) || (current != null && current.isInLoop());
+        visits.add(new Visit(step, graph.isDecision(step) ? target : null, graph.isDecision(step), isInLoop));
+    }
+
+    /** Records that the current step has failed. It is not part of the route, so it can run again. */
+    void onDetour(String detour) {
+        target = detour;
+        isTargetNamed = false;
+    }
+
+    /** Returns whether the current step can be left without a target. */
+    boolean hasOneSuccessor(String step) {
+        return isMissing(step) ? findPredecessor(step) != null || storedSuccessor() != null : !graph.isDecision(step);
+    }
+
+    /** Leaves the current step. If the result is open, this route is in an undefined state, so use a {@link #copy}. */
+    NextStep advance(String step) {
+        if (target == null && !hasOneSuccessor(step)) {
+            return NextStep.open("this release does not determine what follows [" + step + "]");
+        }
+        String from = step;
+        if (target == null && isMissing(step)) {
+            String predecessor = findPredecessor(step);
+            if (predecessor == null) {
+                nameTarget(Objects.requireNonNull(storedSuccessor()));
+            } else {
+                from = predecessor;
+            }
+        }
+        List<String> missed = isTargetNamed || StepGraph.END.equals(target) ? List.of() : findMissedSteps(from);
+        if (!missed.isEmpty()) {
+            return NextStep.open(
+                    "the workflow would miss " + missed + ", which this release has moved before [" + step + "]");
+        }
+        String next = target == null ? graph.successorOf(from) : target;
+        // The jump of an operator is not an edge of the graph, so a step that is passed over later does not follow it.
+        String edge = isTargetNamed && !isMissing(step) ? graph.successorOf(step) : next;
+        visits.replaceAll(visit -> visit.step().equals(step) && !visit.isDecision()
+                ? new Visit(step, edge, isTargetNamed && isMissing(step), visit.isInLoop())
+                : visit);
+        if (isTargetNamed) {
+            // A jump back to a step that was missed does not begin a new round.
+            from = isMissing(step) || graph.allTargets(step).contains(next) ? step : START;
+            forgetRoundFrom(next);
+        }
+        current = null;
+        ahead = List.of();
+        target = null;
+        isTargetNamed = false;
+        isWaiting = false;
+        return follow(from, next);
+    }
+
+    /** Like {@link #advance}, but also passes the choices, and the steps whose condition is false. */
+    NextStep advanceToAction(String step, Function<String, NextStep> lookahead) {
+        NextStep found = advance(step);
+        Set<String> passed = new HashSet<>();
+        for (String next = found.step();
+                next != null && graph.find(next) != null && passed.add(next);
+                next = found.step()) {
+            NextStep after = lookahead.apply(next);
+            String following = after.step();
+            found = following == null || following.equals(next) ? after : follow(next, following);
+        }
+        return found;
+    }
+
+    /** Follows an edge, and passes over visited steps. This ends, because each cycle has an edge that closes a loop. */
+    private NextStep follow(String source, String firstTarget) {
+        String from = source;
+        String next = firstTarget;
+        while (!next.equals(StepGraph.END)) {
+            if (graph.closesLoop(from, next)) {
+                forgetRoundFrom(next);
+                Set<String> body = graph.loopBody(from, next);
+                visits.removeIf(visit -> body.contains(visit.step()) && graph.isRepeatable(visit.step()));
+            }
+            int index = indexOf(next);
+            if (index < 0) {
+                break;
+            }
+            Visit visit = visits.get(index);
+            if (visit.isInLoop()) {
+                return NextStep.open("this release has changed the loop of [" + next
+                        + "], so it is unclear whether that step should run again");
+            }
+            from = next;
+            next = visit.isDecision() || graph.isDecision(from) ? visit.next() : graph.successorOf(from);
+            if (next == null || !graph.targetsAfterSuccess(from).contains(next)) {
+                return NextStep.open(
+                        "this release leads back to [" + from + "], and lacks the transition that was chosen there");
+            }
+        }
+        return NextStep.at(next);
+    }
+
+    private void forgetRoundFrom(String step) {
+        int index = indexOf(step);
+        if (index > 0) {
+            visits.subList(index, visits.size()).removeIf(Visit::isInLoop);
+        }
+    }
+
+    private List<String> findMissedSteps(String step) {
+        Set<String> stillAhead = ahead.isEmpty() ? Set.of() : graph.stepsAhead(step);
+        return ahead.stream()
+                .filter(other -> !stillAhead.contains(other)
+                        && indexOf(other) < 0
+                        && graph.isReachable(other)
+                        && graph.stepsAhead(other).contains(step))
+                .toList();
+    }
+
+    /** Returns the step whose only edge led to a missing step, and so now leads to whatever has taken its place. */
+    private @Nullable String findPredecessor(String missing) {
+        if (current != null && current.isDecision()) {
+            return null;
+        }
+        String later = missing;
+        for (int index = visits.size() - 1; index >= 0; index--) {
+            Visit visit = visits.get(index);
+            if (visit.step().equals(missing)) {
+                continue;
+            }
+            boolean ledThere = visit.next() == null ? graph.isSequence() : later.equals(visit.next());
+            if (!ledThere || visit.isDecision() || graph.isDecision(visit.step())) {
+                return null;
+            }
+            if (!isMissing(visit.step())) {
+                return visit.step();
+            }
+            later = visit.step();
+        }
+        return null;
+    }
+
+    private @Nullable String storedSuccessor() {
+        String next = current == null ? null : current.next();
+        return next == null || isMissing(next) ? null : next;
+    }
+
+    private boolean isMissing(String step) {
+        return !step.isEmpty() && graph.find(step) == null;
+    }
+
+    private int indexOf(String step) {
+        int index = visits.size() - 1;
+        while (index >= 0 && !visits.get(index).step().equals(step)) {
+            index--;
+        }
+        return index;
+    }
+}

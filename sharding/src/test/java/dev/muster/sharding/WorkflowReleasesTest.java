@@ -1,0 +1,254 @@
+package dev.muster.sharding;
+
+import static dev.muster.sharding.WorkflowStep.END;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.sharding.Scripted.Harness;
+import dev.muster.sharding.Scripted.Note;
+import dev.muster.sharding.Scripted.Plan;
+import dev.muster.sharding.Scripted.Service;
+import dev.muster.sharding.saga.WorkflowState;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** Tests that a release, a rollback or a skip never sends a workflow along an edge that nobody chose. */
+class WorkflowReleasesTest {
+    private final Service bank = new Service();
+    private final Service refunds = new Service();
+    private boolean isNew;
+
+    private static WorkflowStep<Plan, Void> marking(Scripted workflow, String name) {
+        return workflow.idle(name).keep((plan, none) -> plan.plus(name));
+    }
+
+    private static WorkflowStep<Plan, Void> resting(Scripted workflow, String name) {
+        return workflow.<Void>step(name, plan -> workflow.pause(ofSeconds(10))).keep((plan, none) -> plan.plus(name));
+    }
+
+    private void switchRelease(Harness flow) {
+        isNew = !isNew;
+        flow.kit.restart();
+    }
+
+    private Harness amendingWhenTheLoopIsRetired() {
+        Harness flow = new Harness(w -> {
+            w.waitFor("review", Note.class);
+            w.choose("check", plan -> isNew ? "pay" : "amend", "pay", isNew ? END : "amend");
+            resting(w, "amend").next("review");
+            w.calling("pay", bank);
+        });
+        flow.kit.ask(new Note(""));
+        switchRelease(flow);
+        return flow;
+    }
+
+    @Test
+    void a_retired_loop_does_not_pass_over_a_review() {
+        Harness flow = amendingWhenTheLoopIsRetired();
+
+        flow.advanceHours(1);
+
+        assertThat(flow.position()).isEqualTo("STUCK amend");
+        assertThat(flow.status().reason()).contains("the loop of [review]");
+        assertThat(flow.kit.ask(Scripted.skip("amend")).rejection()).isPresent();
+        assertThat(flow.kit.ask(Scripted.skip("amend", "review")).reply().step())
+                .isEqualTo("review");
+        assertThat(bank.keys).isEmpty();
+    }
+
+    @Test
+    void a_retired_loop_is_noticed_in_a_state_from_an_earlier_version() {
+        Harness flow = amendingWhenTheLoopIsRetired();
+        WorkflowState<?> state = (WorkflowState<?>) flow.kit.state();
+        flow.kit.restartFromState(new WorkflowState<>(new Plan(""), null, 0, state.progress(), null, null, null));
+
+        flow.kit.ask(Scripted.skip("amend"));
+
+        assertThat(flow.position()).isEqualTo("STUCK amend");
+    }
+
+    @Test
+    void a_rollback_resolves_an_open_step_and_keeps_a_signal_that_arrived_meanwhile() {
+        Harness flow = amendingWhenTheLoopIsRetired();
+        flow.advanceHours(1);
+        flow.kit.ask(new Note(""));
+
+        switchRelease(flow);
+
+        assertThat(flow.position()).isEqualTo("WAITING amend");
+        assertThat(flow.text()).isEqualTo("amend");
+    }
+
+    @Test
+    void a_step_that_is_moved_behind_the_workflow_is_not_missed() {
+        Harness flow = new Harness(
+                w -> (isNew ? List.of("c", "a", "b") : List.of("a", "b", "c")).forEach(name -> resting(w, name)));
+        switchRelease(flow);
+        flow.advanceHours(1);
+        assertThat(flow.status().reason()).contains("would miss [c]");
+
+        flow.kit.ask(Scripted.skip("a", "c"));
+        flow.advanceHours(1);
+
+        assertThat(flow.position()).isEqualTo("DONE");
+        assertThat(flow.text()).isEqualTo("acb");
+    }
+
+    @Test
+    void a_step_that_is_moved_within_a_loop_does_not_run_twice_in_one_round() {
+        Harness flow = new Harness(w -> {
+            w.idle("month");
+            (isNew ? List.of("b", "a") : List.of("a", "b")).forEach(name -> resting(w, name));
+            w.waitFor("tick", Note.class).next("month");
+        });
+        flow.kit.advance(ofSeconds(15));
+
+        switchRelease(flow);
+        flow.advanceHours(1);
+
+        assertThat(flow.position()).isEqualTo("STUCK b");
+        assertThat(flow.text()).isEqualTo("ab");
+    }
+
+    @Test
+    void the_last_round_of_a_removed_loop_runs_all_its_steps() {
+        Harness flow = new Harness(w -> {
+            resting(w, "a");
+            marking(w, "b").next(isNew ? END : "a");
+        });
+        flow.kit.advance(ofSeconds(15));
+
+        switchRelease(flow);
+        flow.advanceHours(1);
+
+        assertThat(flow.text()).isEqualTo("abab");
+    }
+
+    @Test
+    void a_choice_that_is_reached_again_follows_its_stored_decision() {
+        Harness flow = new Harness(w -> {
+            if (isNew) {
+                resting(w, "wait");
+            }
+            w.choose("method", plan -> isNew ? "invoice" : "card", "invoice", "card");
+            marking(w, "invoice").next(END);
+            marking(w, "card");
+            if (!isNew) {
+                resting(w, "wait");
+            }
+        });
+
+        switchRelease(flow);
+        flow.advanceHours(1);
+
+        assertThat(flow.position()).isEqualTo("DONE");
+        assertThat(flow.text()).isEqualTo("cardwait");
+    }
+
+    @Test
+    void a_removed_step_on_a_side_path_is_skipped_to_its_own_successor() {
+        Harness flow = new Harness(w -> {
+            marking(w, "submit");
+            if (!isNew) {
+                w.choose("review", plan -> "decline", "pay", "decline");
+                resting(w, "decline").next(END);
+            }
+            w.calling("pay", bank);
+        });
+        switchRelease(flow);
+
+        flow.kit.ask(Scripted.skip("decline"));
+
+        assertThat(flow.position()).isEqualTo("DONE");
+        assertThat(bank.keys).isEmpty();
+    }
+
+    @Test
+    void a_wait_keeps_the_result_of_its_condition() {
+        Harness flow = new Harness(w -> w.waitFor("review", Note.class).when(plan -> !isNew));
+
+        switchRelease(flow);
+        flow.advanceHours(72);
+
+        assertThat(flow.position()).isEqualTo("WAITING review");
+    }
+
+    @Test
+    void a_dropped_deadline_does_nothing_until_a_rollback_declares_it_again() {
+        Harness flow = new Harness(w -> {
+            WorkflowStep<Plan, Note> pickup = w.waitFor("pickup", Note.class);
+            if (!isNew) {
+                pickup.within(ofSeconds(10)).onTimeout(END);
+            }
+        });
+        switchRelease(flow);
+        flow.advanceHours(1);
+        assertThat(flow.position()).isEqualTo("WAITING pickup");
+
+        switchRelease(flow);
+        flow.advanceHours(1);
+
+        assertThat(flow.position()).isEqualTo("DONE");
+    }
+
+    @Test
+    void an_extended_deadline_applies_to_a_waiting_workflow() {
+        Harness flow = new Harness(w -> w.waitFor("pickup", Note.class).within(ofSeconds(isNew ? 100 : 10)));
+        switchRelease(flow);
+        flow.kit.advance(ofSeconds(99));
+        assertThat(flow.position()).isEqualTo("WAITING pickup");
+
+        flow.kit.advance(ofSeconds(1));
+
+        assertThat(flow.position()).isEqualTo("UNDONE");
+    }
+
+    @Test
+    void a_retired_step_is_compensated_only_in_workflows_that_ran_it() {
+        Consumer<Scripted> steps = w -> {
+            w.calling("fee", bank).when(plan -> !isNew).undo(plan -> w.call(refunds::call));
+            w.step("book", plan -> w.refuse("sold out"));
+        };
+        Harness earlier = new Harness(steps);
+        switchRelease(earlier);
+
+        bank.last().complete("paid");
+
+        assertThat(earlier.position()).isEqualTo("UNDOING fee");
+        assertThat(new Harness(steps).position()).isEqualTo("UNDONE");
+        assertThat(refunds.keys).hasSize(1);
+    }
+
+    @Test
+    void a_skipped_step_that_never_ran_is_not_compensated() {
+        Harness flow = new Harness(w -> {
+            w.step("fee", plan -> null).undo(plan -> w.call(refunds::call));
+            w.step("book", plan -> w.refuse("sold out"));
+        });
+
+        flow.kit.ask(Scripted.skip("fee"));
+
+        assertThat(flow.position()).isEqualTo("UNDONE");
+        assertThat(refunds.keys).isEmpty();
+    }
+
+    @Test
+    void a_late_success_completes_the_workflow_if_no_later_step_would_act() {
+        Harness flow = new Harness(w -> {
+            w.idle("withdraw").undo(plan -> w.call(refunds::call));
+            w.calling("deposit", bank).within(ofSeconds(1));
+            w.choose("channel", plan -> isNew ? "mail" : "broken", "mail", END);
+            w.calling("mail", bank).when(plan -> false);
+        });
+        flow.kit.advance(ofSeconds(2));
+        bank.last().complete("deposited");
+        assertThat(flow.position()).isEqualTo("STUCK deposit");
+
+        switchRelease(flow);
+
+        assertThat(flow.position()).isEqualTo("DONE");
+        assertThat(refunds.keys).isEmpty();
+    }
+}
