@@ -81,6 +81,8 @@ public final class AdminRoutes {
                 .get("/muster/workflows/graph", jsonHandler(workflows::graph))
                 .post("/muster/workflows/retry", jsonHandler(workflows::retry))
                 .post("/muster/workflows/skip", jsonHandler(workflows::skip))
+                .post("/muster/workflows/skip-action", jsonHandler(workflows::skipAction))
+                .post("/muster/workflows/skip-compensation", jsonHandler(workflows::skipCompensation))
                 .post("/muster/workflows/undo", jsonHandler(workflows::undo));
     }
 

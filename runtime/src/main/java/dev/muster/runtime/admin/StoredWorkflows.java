@@ -9,6 +9,7 @@ import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.bridge.StoredEntityInspector;
 import dev.muster.sharding.bridge.StoredEntityInspectors;
+import dev.muster.sharding.saga.SagaHistory;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.WorkflowState;
 import dev.muster.sharding.workflow.WorkflowStatuses;
@@ -32,8 +33,14 @@ final class StoredWorkflows {
      * One stored workflow.
      *
      * @param isAdvancing whether it is unfinished and has not begun to compensate, even if an undo has been requested
+     * @param compensatesSkippedStep whether it is compensating a step at which an operator has requested a skip
      */
-    record StoredWorkflow(String id, WorkflowStatus status, boolean isAdvancing) {}
+    record StoredWorkflow(
+            String id,
+            WorkflowStatus status,
+            boolean isAdvancing,
+            boolean isCompensating,
+            boolean compensatesSkippedStep) {}
 
     /**
      * The workflows among one page of ids that match a filter.
@@ -118,6 +125,18 @@ final class StoredWorkflows {
         WorkflowStatus status = WorkflowStatuses.statusOf(
                 state,
                 name -> graph.steps().stream().anyMatch(step -> step.name().equals(name)));
-        return Optional.of(new StoredWorkflow(id, status, state.progress().phase() == SagaPhase.RUNNING));
+        return Optional.of(new StoredWorkflow(
+                id,
+                status,
+                state.progress().phase() == SagaPhase.RUNNING,
+                state.isCompensating(),
+                compensatesSkippedStep(state)));
+    }
+
+    private static boolean compensatesSkippedStep(WorkflowState<?> state) {
+        return state.isCompensating()
+                && state.historyOrEmpty().entries().stream()
+                        .anyMatch(entry -> entry.step().equals(state.progress().step())
+                                && entry.text().startsWith(SagaHistory.SKIP_REQUESTED));
     }
 }

@@ -98,6 +98,12 @@ final class WorkflowEndpoints {
      */
     record ChangeResult(String type, String id, String outcome, String phase, String step, String detail) {}
 
+    private interface Exclusion {
+        /** Returns why a workflow that matches the filter must be left unchanged, or null. */
+        @Nullable
+        String findReason(StoredWorkflow stored);
+    }
+
     /** Stands for any workflow class, because Muster's own requests do not depend on the class or its plan. */
     private abstract static class AnyWorkflow extends Workflow<AnyWorkflow, Object> {}
 
@@ -149,9 +155,34 @@ final class WorkflowEndpoints {
         return change(request, "a retry", Workflow.retry(), false);
     }
 
+    /** A skipped step of an aborted workflow is compensated next, and repeating a bulk skip must not drop that. */
     ChangeResult skip(WebRequest request) {
+        boolean isBulk = request.query("bulk").isPresent();
+        return skipUnless(
+                request,
+                stored -> isBulk && stored.compensatesSkippedStep()
+                        ? "the step was already skipped, and this would drop its compensation; pass --only compensation to do that"
+                        : null);
+    }
+
+    ChangeResult skipAction(WebRequest request) {
+        return skipUnless(request, stored -> stored.isCompensating() ? "it is compensating the step" : null);
+    }
+
+    ChangeResult skipCompensation(WebRequest request) {
+        return skipUnless(request, stored -> stored.isCompensating() ? null : "it is not compensating the step");
+    }
+
+    private ChangeResult skipUnless(WebRequest request, Exclusion exclusion) {
         String path = requireStepPath(request);
-        return change(request, "a skip of [" + path + "]", Workflow.skip(path), false);
+        Optional<String> target = request.query("to");
+        return change(
+                request,
+                "a skip of [" + path + "]"
+                        + target.map(step -> " to [" + step + "]").orElse(""),
+                target.isPresent() ? Workflow.skip(path, target.get()) : Workflow.skip(path),
+                false,
+                exclusion);
     }
 
     ChangeResult undo(WebRequest request) {
@@ -172,16 +203,30 @@ final class WorkflowEndpoints {
 
     private ChangeResult change(
             WebRequest request, String action, Request<AnyWorkflow, WorkflowStatus> change, boolean isUndo) {
+        return change(request, action, change, isUndo, stored -> null);
+    }
+
+    private ChangeResult change(
+            WebRequest request,
+            String action,
+            Request<AnyWorkflow, WorkflowStatus> change,
+            boolean isUndo,
+            Exclusion exclusion) {
         EntityType<?> type = requireWorkflowType(request);
         String id = QueryParameters.requireString(request, "id");
         WorkflowFilter filter = WorkflowFilter.of(request);
-        Optional<WorkflowStatus> stored = stored(type).find(id).map(StoredWorkflow::status);
+        Optional<StoredWorkflow> workflow = stored(type).find(id);
+        Optional<WorkflowStatus> stored = workflow.map(StoredWorkflow::status);
         if (stored.isEmpty()) {
             return new ChangeResult(
                     type.name(), id, AdminViews.lowerCaseName(Outcome.UNMATCHED), "", "", "nothing is stored for it");
         }
         if (!filter.matches(stored.get())) {
             return toResult(type, id, Outcome.UNMATCHED, stored.get(), "it is in another phase or at another step");
+        }
+        Optional<String> excluded = workflow.map(exclusion::findReason);
+        if (excluded.isPresent()) {
+            return toResult(type, id, Outcome.UNMATCHED, stored.get(), excluded.get());
         }
         ChangeResult result;
         try {

@@ -73,6 +73,8 @@ class AdminRoutesTest {
         "GET, workflows/graph",
         "POST, workflows/retry",
         "POST, workflows/skip",
+        "POST, workflows/skip-action",
+        "POST, workflows/skip-compensation",
         "POST, workflows/undo",
         "GET, entity?type=Tally&id=secret",
         "GET, events?type=Tally",

@@ -82,6 +82,10 @@ abstract class WorkflowChangeCommand extends WorkflowsCommand.WorkflowSubcommand
         return false;
     }
 
+    String route() {
+        return action;
+    }
+
     CtlRequest addParameters(CtlRequest request) {
         return request;
     }
@@ -89,7 +93,7 @@ abstract class WorkflowChangeCommand extends WorkflowsCommand.WorkflowSubcommand
     @Override
     final CtlExitCode execute(Ctl ctl) {
         validateArguments();
-        CtlRequest request = addParameters(CtlRequest.post("workflows/" + action))
+        CtlRequest request = addParameters(CtlRequest.post("workflows/" + route()))
                 .withParameter("type", type)
                 .withParameter("step", step);
         return id == null ? changeMatching(ctl, request) : changeOne(ctl, request, id);
@@ -135,7 +139,7 @@ abstract class WorkflowChangeCommand extends WorkflowsCommand.WorkflowSubcommand
 
     private CtlExitCode changeMatching(Ctl ctl, CtlRequest request) {
         String selectedPhases = phases == null ? UNFINISHED_PHASES : phases;
-        CtlRequest filtered = request.withParameter("phase", selectedPhases);
+        CtlRequest filtered = request.withParameter("phase", selectedPhases).withParameter("bulk", "true");
         WorkflowPages pages = new WorkflowPages(ctl, type, selectedPhases, step, cursor, limit);
         ExecutorService senders = Executors.newFixedThreadPool(concurrency);
         try {
@@ -253,8 +257,29 @@ abstract class WorkflowChangeCommand extends WorkflowsCommand.WorkflowSubcommand
         @Option(names = "--branch", paramLabel = "NAME", description = "Skips only this branch or item of the step.")
         private @Nullable String branch;
 
+        @Option(
+                names = "--to",
+                paramLabel = "STEP",
+                description = "Continues at this step. An empty name completes the workflow.")
+        private @Nullable String target;
+
+        @Option(
+                names = "--only",
+                paramLabel = "action|compensation",
+                description = "Skips only the step's action, or only its compensation.")
+        private @Nullable String part;
+
         SkipCommand() {
             super("skip");
+        }
+
+        /** These options have their own routes, because a node of an earlier version would ignore a parameter. */
+        @Override
+        String route() {
+            if (part != null && !part.equals("action") && !part.equals("compensation")) {
+                throw usageError("--only must be action or compensation, was [" + part + "]");
+            }
+            return part != null ? "skip-" + part : target != null ? "skip-action" : "skip";
         }
 
         @Override
@@ -264,7 +289,7 @@ abstract class WorkflowChangeCommand extends WorkflowsCommand.WorkflowSubcommand
 
         @Override
         CtlRequest addParameters(CtlRequest request) {
-            return request.withParameter("branch", branch);
+            return request.withParameter("branch", branch).withParameter("to", target);
         }
     }
 

@@ -73,6 +73,14 @@ class WorkflowsCommandTest {
         }
     }
 
+    public static final class Outage extends Workflow<Outage, Plan> {
+        public Outage() {
+            step("charge", plan -> call(key -> CompletableFuture.failedFuture(new IOException("down"))))
+                    .retry(1, Duration.ofHours(1))
+                    .undo(plan -> call(key -> CompletableFuture.failedFuture(new IOException("down"))));
+        }
+    }
+
     @BeforeAll
     static void start(@TempDir Path data) {
         Shop.writeToken();
@@ -80,6 +88,7 @@ class WorkflowsCommandTest {
                 .entity(Awkward.class, Awkward::new)
                 .entity(Sleeper.class, Sleeper::new)
                 .entity(Refund.class, Refund::new)
+                .entity(Outage.class, Outage::new)
                 .start();
     }
 
@@ -115,6 +124,35 @@ class WorkflowsCommandTest {
 
         assertThat(run("undo Refund r", 1).out())
                 .contains("NOT undone yet", "the compensation is stuck", "cannot give back");
+    }
+
+    @Test
+    void a_skip_can_name_the_next_step_or_the_end() {
+        node.entity(Refund.class, "to").await(Refund.start(plan));
+
+        assertThat(run("skip Refund to --step wait --to nowhere", 1).out()).contains("is not one of the steps");
+        assertThat(run("skip Refund to --step wait --to take", 1).out()).contains("cannot run a second time");
+        assertThat(run("skip Refund to --step wait --only compensation", 1).out())
+                .contains("left unchanged");
+        assertThat(run("skip Refund to --step wait --to=", 0).out()).contains("skip applied (done)");
+    }
+
+    @Test
+    void repeating_a_bulk_skip_does_not_drop_the_compensation_of_the_skipped_step() {
+        node.entity(Outage.class, "o").await(Outage.start(plan));
+        for (String outcome : List.of("skip applied", "would drop its compensation")) {
+            await().atMost(Shop.PATIENCE)
+                    .until(() -> node.entity(Outage.class, "o")
+                                    .await(Outage.status())
+                                    .phase()
+                            == Phase.STUCK);
+            assertThat(run("skip Outage --phase stuck --step charge", 0).out()).contains(outcome);
+        }
+
+        assertThat(run("skip Outage --all --step charge --only action", 0).out())
+                .contains("left unchanged");
+        assertThat(run("skip Outage --all --step charge --only compensation", 0).out())
+                .contains("(undone)");
     }
 
     @Test
