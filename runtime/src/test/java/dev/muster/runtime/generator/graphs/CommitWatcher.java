@@ -1,16 +1,21 @@
 package dev.muster.runtime.generator.graphs;
 
+import dev.muster.runtime.generator.PlannedFailure;
 import dev.muster.runtime.generator.graphs.Graph.Release;
 import dev.muster.runtime.generator.graphs.Graph.Step;
 import dev.muster.runtime.generator.graphs.GraphWorkflow.Plan;
+import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.saga.SagaHistory;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.WorkflowState;
 import dev.muster.sharding.simulation.SimulatedCluster;
 import dev.muster.sharding.simulation.StoredData;
 import dev.muster.sharding.simulation.StoredEntity;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
@@ -21,6 +26,7 @@ final class CommitWatcher {
     private final Supplier<Release> release;
     private final Map<String, Long> versions = new HashMap<>();
     private final Map<String, Integer> receivedCounts = new HashMap<>();
+    private final Map<Release, Instant> lastRunning = new TreeMap<>();
     private final Map<String, Run> runsById = new HashMap<>();
     private final Map<Class<?>, Map<String, StoredData>> dataByType = new HashMap<>();
 
@@ -36,6 +42,8 @@ final class CommitWatcher {
     }
 
     void poll() {
+        lastRunning.put(release.get(), cluster.scheduler().now());
+        runsById.values().forEach(this::observe);
         poll(Receiver.class, (id, state) -> onReceived(id, (Receiver.Latest) state));
         for (Class<?> type : GraphWorkflow.TYPES) {
             poll(type, (id, state) -> onStored(id, (WorkflowState<?>) state));
@@ -92,19 +100,28 @@ final class CommitWatcher {
         }
         Run run = ledger.runOf((Plan) state.plan());
         ledger.require(
-                run.level == 0 || (!run.isErased && (run.id == null || run.id.equals(id))) || hasReroutedParent(run),
+                run.level == 0 || (!run.isErased && (run.id == null || run.id.equals(id))),
                 "A child must be started only once in a pass",
                 run);
         ledger.countIf(previous != null && !previous.equals(run), GraphPath.ID_REUSED_AFTER_ERASURE);
         runsById.put(id, run);
         if (!run.progress().isFinished() || !state.progress().equals(run.progress())) {
-            run.hasMetLaterRelease |= release.get() != Release.FIRST;
-            run.hasMetFirstRelease |= release.get() == Release.FIRST;
+            // The write may have been delayed until after a switch.
+            lastRunning.forEach((candidate, time) -> {
+                if (time.plusSeconds(20).isAfter(cluster.scheduler().now())) {
+                    run.releases.add(candidate);
+                }
+            });
         }
         countPaths(run, state);
         run.id = id;
         run.state = state;
         run.lastWrite = cluster.scheduler().now();
+        requireCauses(run);
+        run.activities().stream()
+                .filter(activity -> activity.phase() == SagaPhase.RUNNING
+                        && (activity.awaited() == AwaitedInput.CALL || activity.awaited() == AwaitedInput.ANSWER))
+                .forEach(activity -> run.attemptedPaths.add(activity.step()));
         if (run.level > 0) {
             Operation start = ledger.findOperation(run.name);
             start.child = run;
@@ -117,8 +134,43 @@ final class CommitWatcher {
         }
     }
 
-    private boolean hasReroutedParent(Run child) {
-        return ledger.findOperation(child.name).run.mayBeRerouted();
+    /** Records what held while the run was in its previous state. */
+    private void observe(Run run) {
+        if (!run.isUnfinished()) {
+            return;
+        }
+        run.releases.add(release.get());
+        Step step = run.graph.find(release.get(), run.progress().step());
+        if (step != null
+                && step.deadline != null
+                && cluster.scheduler().currentTimeMillis() - run.progress().sinceMillis() >= step.deadline.toMillis()) {
+            run.overdueSteps.add(step.name);
+        }
+    }
+
+    private void requireCauses(Run run) {
+        SagaHistory.Failure failure = run.state.historyOrEmpty().failure();
+        run.hasFailed |= failure != null;
+        if (failure != null) {
+            ledger.require(
+                    new FailureCauses(ledger, cluster).explains(run, failure.step(), failure.cause()),
+                    "A failure must have a cause",
+                    failure,
+                    run);
+        }
+        if (run.needsTarget() && !run.progress().trouble().contains(PlannedFailure.class.getName())) {
+            ledger.count(GraphPath.NEXT_STEP_LEFT_OPEN);
+            ledger.require(
+                    run.releases.size() > 1
+                            && (run.graph.change() == Change.REORDER
+                                    || run.graph.find(
+                                                    Release.FIRST,
+                                                    run.progress().step())
+                                            .isWayBack
+                                    || run.graph.change() == Change.RETIRE_LOOP),
+                    "Only a release that moves a step or ends a loop may leave the next step open",
+                    run);
+        }
     }
 
     private void countPaths(Run run, WorkflowState<?> next) {

@@ -41,7 +41,8 @@ final class FakeService {
         scheduler = clock;
     }
 
-    CompletionStage<String> call(Operation operation, String key) {
+    CompletionStage<String> call(Operation operation, String key, String body) {
+        ledger.onBody(operation, key, body);
         ledger.onCall(operation, key);
         return serve(operation, operation.id, () -> ledger.applyCall(operation, key), result -> {
             operation.isAnswered = true;
@@ -53,7 +54,8 @@ final class FakeService {
         });
     }
 
-    CompletionStage<String> compensate(Operation operation, String originalKey, String key) {
+    CompletionStage<String> compensate(Operation operation, String originalKey, String key, String body) {
+        ledger.onBody(operation, key, body);
         return serve(
                 operation,
                 "undo " + operation.id,
@@ -65,6 +67,7 @@ final class FakeService {
             Operation operation, String subject, Runnable effect, Consumer<CompletableFuture<String>> answer) {
         int attempt = attempts.merge(subject, 1, Integer::sum);
         Behavior behavior = behaviorOf(operation, subject, attempt);
+        operation.failedAttempts += behavior == Behavior.ANSWER ? 0 : 1;
         Duration latency =
                 Duration.ofMillis(ledger.dice("latency " + subject + attempt).pick(LATENCIES_MILLIS));
         CompletableFuture<String> result = new CompletableFuture<>();

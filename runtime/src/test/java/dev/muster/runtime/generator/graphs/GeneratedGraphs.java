@@ -28,11 +28,15 @@ public final class GeneratedGraphs implements GeneratedScenario {
     /** Generates the application of a seed. */
     public GeneratedGraphs(long seed) {
         Dice dice = new Dice(seed, "graphs");
+        Ledger.Severity severity = dice.chance(0.65)
+                ? Ledger.Severity.FAULTS
+                : dice.chance(0.8) ? Ledger.Severity.RESTARTS_ONLY : Ledger.Severity.FAULTLESS;
         boolean isLarge = dice.chance(0.04);
         graphs = IntStream.range(0, GraphWorkflow.TYPES.size())
-                .mapToObj(level -> new GraphGenerator(dice, level, isLarge && level == 0).generate())
+                .mapToObj(level -> new GraphGenerator(dice, level, isLarge && level == 0)
+                        .generate(severity != Ledger.Severity.FAULTLESS))
                 .toList();
-        ledger = new Ledger(seed, graphs);
+        ledger = new Ledger(seed, graphs, severity);
         service = new FakeService(ledger);
         EntitySettings settings = dice.chance(0.25)
                 ? EntitySettings.defaults().withPassivateAfter(Duration.ofSeconds(dice.pick(List.of(1, 8))))

@@ -4,31 +4,34 @@ import dev.muster.sharding.UndoContext.Cause;
 import dev.muster.sharding.WorkflowStep;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The steps of one generated workflow type, and how the next release changes them.
  *
  * @param steps the steps of the first release
+ * @param nextSteps the steps of the next release
  * @param changedIndex the position at which the change applies
  */
-record Graph(List<Step> steps, Change change, int changedIndex, boolean acceptsSignalsBeforeStart) {
+record Graph(
+        List<Step> steps, List<Step> nextSteps, Change change, int changedIndex, boolean acceptsSignalsBeforeStart) {
     enum Release {
         FIRST,
-        NEXT,
-        /** The next release, but with the step that it has removed. */
-        RESTORED
-    }
+        NEXT;
 
-    enum Change {
-        ADD,
-        /** Swaps a step with the one that follows it. */
-        REORDER,
-        REMOVE
+        Release other() {
+            return this == FIRST ? NEXT : FIRST;
+        }
     }
 
     enum Shape {
@@ -70,12 +73,20 @@ record Graph(List<Step> steps, Change change, int changedIndex, boolean acceptsS
             boolean keepsResult,
             boolean undoesEvenIfUnknown,
             boolean isConditional,
-            int attempts) {}
+            int attempts) {
+        Task withName(String newName) {
+            return new Task(newName, kind, undoKind, keepsResult, undoesEvenIfUnknown, isConditional, attempts);
+        }
+
+        Task withoutUndo() {
+            return new Task(name, kind, null, keepsResult, false, isConditional, attempts);
+        }
+    }
 
     /** One step. Only the generator changes it. */
     static final class Step {
         final String name;
-        final Shape shape;
+
         final List<Task> tasks = new ArrayList<>();
         final List<String> items = new ArrayList<>();
         final List<String> targets = new ArrayList<>();
@@ -84,6 +95,7 @@ record Graph(List<Step> steps, Change change, int changedIndex, boolean acceptsS
         /** The target of each type of signal, which is null for the step's usual successor. */
         final Map<Integer, String> signals = new TreeMap<>();
 
+        Shape shape;
         String next;
         Duration deadline;
         int concurrency = Integer.MAX_VALUE;
@@ -92,10 +104,57 @@ record Graph(List<Step> steps, Change change, int changedIndex, boolean acceptsS
         boolean keepsSignal = true;
         boolean isInLoop;
         boolean isRetriedByDetour;
+        boolean isRetired;
+        boolean startsGrandchild;
+
+        /** Whether this counter begins a round of a loop, as opposed to another try at one step. */
+        boolean beginsRound;
+
+        /** Whether this step lies between the end of a loop and its next round. */
+        boolean isWayBack;
 
         Step(String name, Shape shape) {
             this.name = name;
             this.shape = shape;
+        }
+
+        Step copy() {
+            Step copy = new Step(name, shape);
+            copy.tasks.addAll(tasks);
+            copy.items.addAll(items);
+            copy.targets.addAll(targets);
+            copy.detours.putAll(detours);
+            copy.signals.putAll(signals);
+            copy.next = next;
+            copy.deadline = deadline;
+            copy.concurrency = concurrency;
+            copy.passLimit = passLimit;
+            copy.isConditional = isConditional;
+            copy.keepsSignal = keepsSignal;
+            copy.isInLoop = isInLoop;
+            copy.isRetriedByDetour = isRetriedByDetour;
+            copy.beginsRound = beginsRound;
+            copy.isWayBack = isWayBack;
+            return copy;
+        }
+
+        boolean isWork() {
+            return !tasks.isEmpty() || !signals.isEmpty();
+        }
+
+        List<String> explicitTargets() {
+            return Stream.of(targets, detours.values(), signals.values(), Collections.singletonList(next))
+                    .flatMap(Collection::stream)
+                    .filter(Objects::nonNull)
+                    .toList();
+        }
+
+        void redirect(String from, String to) {
+            UnaryOperator<String> replace = target -> from.equals(target) ? to : target;
+            next = replace.apply(next);
+            targets.replaceAll(replace);
+            detours.replaceAll((cause, target) -> replace.apply(target));
+            signals.replaceAll((type, target) -> replace.apply(target));
         }
 
         @Override
@@ -107,34 +166,43 @@ record Graph(List<Step> steps, Change change, int changedIndex, boolean acceptsS
     }
 
     List<Step> stepsOf(Release release) {
-        List<Step> declared = new ArrayList<>(steps);
-        if (release != Release.FIRST && change == Change.ADD) {
-            Step added = new Step("added", Shape.SINGLE);
-            added.tasks.add(new Task("", Kind.CALL, null, false, false, false, 2));
-            declared.add(changedIndex, added);
-        } else if (release != Release.FIRST && change == Change.REORDER) {
-            Collections.swap(declared, changedIndex, changedIndex + 1);
-        } else if (release == Release.NEXT && change == Change.REMOVE) {
-            declared.remove(changedIndex);
+        return release == Release.FIRST ? steps : nextSteps;
+    }
+
+    boolean isChanged(String step, Change kind) {
+        return change == kind && step.equals(steps.get(changedIndex).name);
+    }
+
+    /** Returns a step, or null if the release has none with this name. */
+    Step find(Release release, String name) {
+        return stepsOf(release).stream()
+                .filter(step -> step.name.equals(name))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns the steps that can follow a success. */
+    List<String> targetsAfterSuccess(Release release, Step step) {
+        String usual = successorOf(stepsOf(release), step);
+        Set<String> targets = new LinkedHashSet<>(step.targets);
+        step.signals.values().forEach(target -> targets.add(target == null ? usual : target));
+        return targets.isEmpty() ? List.of(usual) : List.copyOf(targets);
+    }
+
+    /** Returns whether a step can be reached again after it has succeeded. */
+    boolean canSucceedTwice(Release release, Step step) {
+        List<String> reached = new ArrayList<>(targetsAfterSuccess(release, step));
+        for (int index = 0; index < reached.size(); index++) {
+            Step next = find(release, reached.get(index));
+            if (next != null && reached.indexOf(next.name) == index) {
+                reached.addAll(targetsAfterSuccess(release, next));
+                reached.addAll(next.detours.values());
+            }
         }
-        return declared;
+        return reached.contains(step.name);
     }
 
-    /** Returns whether a run that has met the next release may pass a step without running it, or the reverse. */
-    boolean isAffectedByChange(String step) {
-        return switch (change) {
-            case ADD -> step.equals("added");
-            case REORDER -> step.equals(steps.get(changedIndex).name) || step.equals(steps.get(changedIndex + 1).name);
-            case REMOVE -> step.equals(steps.get(changedIndex).name);
-        };
-    }
-
-    /** Returns a step of the first release, or null if there is none with this name. */
-    Step find(String name) {
-        return steps.stream().filter(step -> step.name.equals(name)).findFirst().orElse(null);
-    }
-
-    String successorOf(Step step) {
+    static String successorOf(List<Step> steps, Step step) {
         int index = steps.indexOf(step) + 1;
         if (step.next != null) {
             return step.next;

@@ -1,6 +1,5 @@
 package dev.muster.runtime.generator.graphs;
 
-import dev.muster.runtime.generator.graphs.Graph.Change;
 import dev.muster.runtime.generator.graphs.Graph.Kind;
 import dev.muster.runtime.generator.graphs.Graph.Shape;
 import dev.muster.runtime.generator.graphs.Graph.Step;
@@ -11,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Builds one random graph. Every edge leads forward, except those that lead back to a counter step. */
 final class GraphGenerator {
@@ -32,7 +32,7 @@ final class GraphGenerator {
         this.needsLargeFanOut = hasLargeFanOut;
     }
 
-    Graph generate() {
+    Graph generate(boolean hasDeadlines) {
         for (int left = level == 0 ? dice.between(2, 5) : dice.between(1, 4 - level); left > 0; left--) {
             if (dice.chance(0.2)) {
                 addLoop();
@@ -43,40 +43,22 @@ final class GraphGenerator {
             }
         }
         steps.forEach(this::addForwardEdges);
-        List<Change> changes = List.of(Change.ADD, Change.REORDER, Change.REORDER, Change.REMOVE);
-        Change change = dice.pick(changes);
-        List<Integer> places = IntStream.range(0, steps.size())
-                .filter(index -> canChange(change, index))
+        if (!hasDeadlines) {
+            steps.forEach(step -> step.deadline = null);
+            steps.forEach(step -> step.detours.remove(Cause.TIMED_OUT));
+        }
+        Change change = dice.pick(Stream.of(Change.values())
+                .filter(kind -> !placesFor(kind).isEmpty())
+                .toList());
+        int place = dice.pick(placesFor(change));
+        return new Graph(steps, change.apply(steps, place), change, place, dice.chance(0.5));
+    }
+
+    private List<Integer> placesFor(Change change) {
+        return IntStream.range(0, steps.size())
+                .filter(index -> change.appliesTo(steps, index, level))
                 .boxed()
                 .toList();
-        return places.isEmpty()
-                ? new Graph(steps, Change.ADD, dice.between(0, steps.size()), dice.chance(0.5))
-                : new Graph(steps, change, dice.pick(places), dice.chance(0.5));
-    }
-
-    /**
-     * Within a loop, a step that a release moves behind the current one is reached again, so loops keep their order.
-     */
-    private boolean canChange(Change change, int index) {
-        Step step = steps.get(index);
-        return switch (change) {
-            case ADD -> true;
-            case REORDER ->
-                index + 1 < steps.size() && isPlain(step) && isPlain(steps.get(index + 1)) && !step.isInLoop;
-            case REMOVE -> steps.size() > 1 && isPlain(step) && !isTarget(step.name);
-        };
-    }
-
-    private static boolean isPlain(Step step) {
-        return (!step.tasks.isEmpty() || step.shape == Shape.WAIT) && step.next == null && step.detours.isEmpty();
-    }
-
-    private boolean isTarget(String name) {
-        return steps.stream()
-                .anyMatch(step -> name.equals(step.next)
-                        || step.targets.contains(name)
-                        || step.detours.containsValue(name)
-                        || step.signals.containsValue(name));
     }
 
     private Step add(Shape shape, boolean isInLoop) {
@@ -102,7 +84,16 @@ final class GraphGenerator {
         Step end = add(Shape.LOOP_END, true);
         passes += count;
         end.passLimit = passes;
-        end.targets.add(counter.name);
+        counter.beginsRound = true;
+        if (count <= 3 && dice.chance(0.5)) {
+            Step wayBack = add(Shape.SINGLE, true);
+            wayBack.tasks.add(newTask("", true, true));
+            wayBack.isWayBack = true;
+            wayBack.next = counter.name;
+            end.targets.add(wayBack.name);
+        } else {
+            end.targets.add(counter.name);
+        }
     }
 
     private void addWork(boolean isInLoop) {
@@ -181,7 +172,11 @@ final class GraphGenerator {
 
     private void addForwardEdges(Step step) {
         List<String> later = new ArrayList<>();
-        steps.stream().skip(steps.indexOf(step) + 1L).limit(3).forEach(other -> later.add(other.name));
+        steps.stream()
+                .skip(steps.indexOf(step) + 1L)
+                .filter(other -> !other.isWayBack)
+                .limit(3)
+                .forEach(other -> later.add(other.name));
         if (later.size() < 3) {
             later.add(WorkflowStep.END);
         }
@@ -189,7 +184,7 @@ final class GraphGenerator {
             step.targets.add(later.get(0));
         } else if (step.shape == Shape.CHOICE) {
             step.targets.addAll(List.of(later.get(0), dice.pick(later)));
-        } else if (step.shape != Shape.COUNTER) {
+        } else if (step.shape != Shape.COUNTER && !step.isWayBack) {
             step.next = dice.chance(0.1) ? dice.pick(later) : null;
             addDetours(step, dice.chance(0.35) ? 0.7 : 0, later);
             if (step.shape == Shape.WAIT_FOR_ANY) {

@@ -34,16 +34,28 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
      * The plan of one run.
      *
      * @param pass the number of counter steps that have completed
+     * @param round the number of those that began a round of a loop
      * @param trail the index of the latest {@link Ledger.Kept}; -1 if there is none
      * @param lines empty, or a large part of the plan to which each kept result is appended
      */
-    public record Plan(String run, int level, int pass, int trail, List<String> lines) {
+    public record Plan(String run, int level, int pass, int round, int trail, List<String> lines) {
+        /** Changes the lines in place, as careless applications do. */
         Plan withKept(int newTrail, String subject) {
-            List<String> newLines = new ArrayList<>(lines);
             if (!lines.isEmpty()) {
-                newLines.add(subject);
+                lines.add(subject);
             }
-            return new Plan(run, level, pass, newTrail, newLines);
+            return new Plan(run, level, pass, round, newTrail, lines);
+        }
+
+        /** Compares only the identity, as domain classes often do. */
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Plan plan && plan.run.equals(run);
+        }
+
+        @Override
+        public int hashCode() {
+            return run.hashCode();
         }
 
         @Override
@@ -76,9 +88,21 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
         this.service = service;
         Graph graph = ledger.graphOf(level);
         graph.stepsOf(release).forEach(this::declare);
+        // A release must keep the types of the signals that may be stored.
+        for (int type = 0; type < GraphGenerator.FIRST_SHARED_SIGNAL + 3; type++) {
+            int candidate = type;
+            if (graph.stepsOf(release).stream().noneMatch(step -> step.signals.containsKey(candidate))) {
+                on(signalClass(type), signal -> reject("no step waits for it"));
+            }
+        }
         if (graph.acceptsSignalsBeforeStart()) {
             acceptSignalsBeforeStart(Duration.ofDays(30));
         }
+    }
+
+    @SuppressWarnings("unchecked") // All levels accept the same requests.
+    static Class<Root> typeOf(int level) {
+        return (Class<Root>) TYPES.get(level);
     }
 
     @SuppressWarnings("unchecked") // The signals of a level are requests to its workflow.
@@ -103,8 +127,13 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
             case CHOICE, LOOP_END -> choose(step.name, plan -> decide(plan, step), step.targets.toArray(String[]::new));
             case COUNTER ->
                 step(step.name, plan -> plan.pass() < step.passLimit ? nothing() : refuse("too many passes"))
-                        .keep((plan, none) ->
-                                new Plan(plan.run(), plan.level(), plan.pass() + 1, plan.trail(), plan.lines()));
+                        .keep((plan, none) -> new Plan(
+                                plan.run(),
+                                plan.level(),
+                                plan.pass() + 1,
+                                plan.round() + (step.beginsRound ? 1 : 0),
+                                plan.trail(),
+                                plan.lines()));
         }
     }
 
@@ -114,7 +143,7 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
         for (Task task : step.tasks) {
             WorkflowStep<Plan, Object> branch = branch(task.name(), plan -> perform(plan, step, task, ""));
             if (task.isConditional()) {
-                branch.when(plan -> check(step, Operation.idOf(plan.run(), step, task, "", plan.pass())));
+                branch.when(plan -> checkBranch(step, Operation.idOf(plan.run(), step, task, "", plan.pass())));
             }
             branches.add(addOptions(step, task, branch));
         }
@@ -145,7 +174,7 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
         if (task.undoesEvenIfUnknown()) {
             declared.undoEvenIfUnknown();
         }
-        if (step.isConditional) {
+        if (step.isConditional || step.isRetired) {
             declared.when(plan -> check(step, Ledger.visitOf(plan.run(), step, plan.pass())));
         }
         Optional.ofNullable(step.next).ifPresent(declared::next);
@@ -165,7 +194,7 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
     }
 
     private void addEdges(Step step, WorkflowStep<Plan, ?> declared) {
-        if (step.isConditional) {
+        if (step.isConditional || step.isRetired) {
             declared.when(plan -> check(step, Ledger.visitOf(plan.run(), step, plan.pass())));
         }
         Optional.ofNullable(step.next).ifPresent(declared::next);
@@ -181,6 +210,10 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
     }
 
     private boolean check(Step step, String subject) {
+        return !step.isRetired && checkBranch(step, subject);
+    }
+
+    private boolean checkBranch(Step step, String subject) {
         ledger.throwIfPlanned(step, "when " + subject);
         return ledger.holdsCondition(subject);
     }
@@ -197,11 +230,11 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
         Operation operation = ledger.operationOf(plan, step, task, item);
         ledger.onEvaluated(operation);
         ledger.throwIfPlanned(step, "step " + operation.id);
-        Plan childPlan = new Plan(operation.id, plan.level() + 1, 0, -1, List.of());
+        Plan childPlan = new Plan(operation.id, step.startsGrandchild ? 2 : plan.level() + 1, 0, 0, -1, List.of());
         WorkflowAction<?> action = switch (task.kind()) {
             case ASK -> askReceiver(operation, "");
-            case CALL -> call(key -> service.call(operation, key));
-            case CHILD -> plan.level() == 0 ? child(Child.class, childPlan) : child(Grandchild.class, childPlan);
+            case CALL -> call(key -> service.call(operation, key, bodyOf(plan)));
+            case CHILD -> childPlan.level() == 1 ? child(Child.class, childPlan) : child(Grandchild.class, childPlan);
             case PAUSE -> pause(Duration.ofMillis(ledger.dice(operation.id).pick(List.of(10, 1000, 8000))));
             case NOTHING -> operation.isRefused ? refuse("planned refusal") : nothing();
         };
@@ -214,11 +247,16 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
         ledger.throwIfPlanned(step, "undo " + operation.id);
         return task.undoKind() == Kind.ASK
                 ? askReceiver(operation, context.originalKey())
-                : call(key -> service.compensate(operation, context.originalKey(), key));
+                : call(key -> service.compensate(operation, context.originalKey(), key, bodyOf(plan)));
+    }
+
+    /** Returns a request body that depends on everything that other steps and branches have kept. */
+    private static String bodyOf(Plan plan) {
+        return plan.trail() + " " + plan.lines().size();
     }
 
     private WorkflowAction<String> askReceiver(Operation operation, String originalKey) {
-        String receiver = "r" + Math.floorMod(operation.id.hashCode(), 2);
+        String receiver = "r" + Math.floorMod(operation.path().hashCode(), 2);
         return ask(Receiver.class, receiver, new Receiver.Perform(operation.id, originalKey));
     }
 
@@ -230,8 +268,9 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
                 "A step must get its own result",
                 id,
                 source);
+        Plan kept = plan.withKept(ledger.addToTrail(plan, id, -1), id);
         ledger.throwIfPlanned(step, "keep " + id);
-        return plan.withKept(ledger.addToTrail(plan, id, -1), id);
+        return kept;
     }
 
     private Plan keepSignal(Plan plan, Step step, Object signal) {

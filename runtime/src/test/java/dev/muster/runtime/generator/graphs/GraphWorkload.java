@@ -3,7 +3,6 @@ package dev.muster.runtime.generator.graphs;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.generator.graphs.Graph.Release;
-import dev.muster.runtime.generator.graphs.Graph.Shape;
 import dev.muster.runtime.generator.graphs.Graph.Step;
 import dev.muster.runtime.generator.graphs.GraphWorkflow.Plan;
 import dev.muster.runtime.generator.graphs.GraphWorkflow.Root;
@@ -12,25 +11,25 @@ import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.saga.AwaitedInput;
-import dev.muster.sharding.saga.FanOutState;
 import dev.muster.sharding.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 
 /**
- * Drives generated workflows through three phases: starts, signals and operator requests under faults and with a
- * release in the middle; a period without faults, after which each run must have finished or be listed as stuck; and
+ * Drives generated workflows through three phases: starts, signals and operator requests under faults and with
+ * releases and rollbacks; a period without faults, after which each run must have finished or be listed as stuck; and
  * the repair, after which each must finish.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Any request may be rejected or lost; the ledger sees what happens.
@@ -44,6 +43,7 @@ final class GraphWorkload {
     private final CommitWatcher watcher;
     private final Releases releases;
     private final Dice dice;
+    private final Operator operator;
     private final List<SentSignal> signals = new ArrayList<>();
     private final Set<String> erasedIds = new HashSet<>();
     private int startCount;
@@ -58,6 +58,7 @@ final class GraphWorkload {
         this.releases = releases;
         this.watcher = new CommitWatcher(ledger, cluster, releases.running());
         this.dice = ledger.dice("workload");
+        this.operator = new Operator(app, cluster, ledger, dice);
     }
 
     void run() {
@@ -65,26 +66,116 @@ final class GraphWorkload {
             watcher.poll();
             ledger.throwIfViolated();
         });
+        if (ledger.severity() == Ledger.Severity.FAULTLESS) {
+            runWithoutFaults();
+            return;
+        }
         runWithFaults();
         Instant faultsEnded = app.now();
-        runUntilEach(this::isHeldUp, false);
+        runUntilEach(this::isHeldUp);
         unfinishedRuns().forEach(run -> requireListedIfStuck(run, faultsEnded));
         operateStuckRuns();
 
         ledger.repair();
-        if (IntStream.range(0, GraphWorkflow.TYPES.size())
-                .anyMatch(level -> ledger.graphOf(level).change() == Graph.Change.REMOVE)) {
-            app.switchTo(releases.builders().apply(Release.RESTORED));
-        }
-        runUntilEach(run -> false, dice.chance(0.7));
+        finishAfterRepair();
         app.advance(Duration.ofSeconds(71)); // A late call may still be on its way.
         app.settle();
+        signalErasedChild();
         checkOutcomes();
+    }
+
+    /** The longest wait in such a run is a pause of eight seconds. */
+    private void runWithoutFaults() {
+        start("a");
+        app.advance(Duration.ofSeconds(1));
+        while (!unfinishedRuns().isEmpty()) {
+            ledger.require(
+                    ledger.runs().stream()
+                            .anyMatch(run -> run.lastWrite.isAfter(app.now().minusSeconds(9))),
+                    "A run without faults must not be idle",
+                    unfinishedRuns());
+            ledger.throwIfViolated();
+            unfinishedRuns().forEach(this::signalCurrentStep);
+            app.advance(Duration.ofSeconds(1));
+        }
+        app.settle();
+        ledger.require(
+                watcher.findRun("a") != null && signals.stream().noneMatch(signal -> signal.isRejected),
+                "A run without faults must accept its start and its signals",
+                signals);
+        checkOutcomes();
+    }
+
+    /** A run that is still stuck needs the other release, or an operator who names its next step. */
+    private void finishAfterRepair() {
+        boolean retries = dice.chance(0.7);
+        for (int attempt = 0; !unfinishedRuns().isEmpty(); attempt++) {
+            ledger.require(attempt < 60, "Every run must finish after the repair", unfinishedRuns());
+            ledger.throwIfViolated();
+            if (attempt % 3 == 2) {
+                switchRelease();
+                app.advance(Duration.ofSeconds(1));
+            }
+            for (Run run : unfinishedRuns()) {
+                if (run.needsTarget()) {
+                    operator.nameNextStep(run);
+                } else if (retries && isStuck(run)) {
+                    operator.retry(run);
+                }
+            }
+            app.advance(Duration.ofSeconds(Math.min(1500, 10L * attempt * attempt)));
+            runUntilEach(this::isHeldUp);
+        }
+    }
+
+    private void switchRelease() {
+        Release next = releases.running().get().other();
+        ledger.countIf(next == Release.FIRST, GraphPath.ROLLED_BACK);
+        app.switchTo(releases.builders().apply(next));
+        if (ledger.severity() == Ledger.Severity.RESTARTS_ONLY) {
+            requireCallsResumed();
+        }
+    }
+
+    /** A run whose call was interrupted must repeat it at once, or store why it cannot. */
+    private void requireCallsResumed() {
+        Instant restart = app.now();
+        Map<Run, Integer> callCounts = new LinkedHashMap<>();
+        unfinishedRuns().stream()
+                .filter(run -> run.activities().stream().anyMatch(activity -> activity.awaited() == AwaitedInput.CALL))
+                .forEach(run -> callCounts.put(run, run.callCount));
+        app.advance(Duration.ofSeconds(3)); // Shards read their wake-up schedules within 2.5 seconds.
+        callCounts.forEach((run, count) -> {
+            ledger.countIf(run.callCount > count, GraphPath.CALL_RESUMED_AFTER_RESTART);
+            ledger.require(
+                    run.callCount > count || run.lastWrite.isAfter(restart) || isAtRemovedStep(run),
+                    "An interrupted call must resume at once",
+                    run);
+        });
+    }
+
+    /** The reply to a request with a key is stored, even by a child that no longer exists. */
+    @SuppressWarnings("unchecked") // The signal is a request to the workflow of its level.
+    private void signalErasedChild() {
+        Run child = ledger.runs().stream()
+                .filter(run -> run.level > 0 && run.id != null)
+                .findFirst()
+                .orElse(null);
+        if (child != null && !child.graph.acceptsSignalsBeforeStart()) {
+            Class<Root> type = GraphWorkflow.typeOf(child.level);
+            app.entity(type, child.id).once("late").ask((Request<Root, Void>)
+                    Signal.of(child.level, GraphGenerator.FIRST_SHARED_SIGNAL, 0));
+            app.advance(Duration.ofMinutes(70));
+            ledger.count(GraphPath.SIGNAL_TO_ERASED_CHILD);
+            ledger.require(!app.ids(type).contains(child.id), "A late signal must not leave a child stored", child);
+        }
     }
 
     private void runWithFaults() {
         app.nextRelease(releases.builders().apply(Release.NEXT));
-        app.injectFaults();
+        if (ledger.severity() == Ledger.Severity.FAULTS) {
+            app.injectFaults();
+        }
         if (dice.chance(0.4)) {
             signalAnyStep(0, "a", null);
         }
@@ -96,8 +187,11 @@ final class GraphWorkload {
             app.advance(
                     Duration.ofMillis(dice.pick(DELAYS_MILLIS.subList(0, Math.min(5 + index, DELAYS_MILLIS.size())))));
             boolean isReleaseDue = index >= releaseAt && (!unfinishedRuns().isEmpty() || index == count - 1);
-            if (isReleaseDue && releases.running().get() == Release.FIRST) {
-                app.switchTo(releases.builders().apply(Release.NEXT));
+            if (isReleaseDue && dice.chance(releases.running().get() == Release.FIRST ? 0.7 : 0.15)) {
+                switchRelease();
+            }
+            if (dice.chance(operatorRate)) {
+                operator.discardOverdueWork();
             }
             performRandomOperation(operatorRate);
         }
@@ -115,7 +209,7 @@ final class GraphWorkload {
             send(0, "a", Workflow.<Root, Plan>forget());
         } else if (dice.chance(operatorRate)) {
             List<Run> stuck = unfinished.stream().filter(this::isStuck).toList();
-            operate(dice.pick(stuck.isEmpty() ? unfinished : stuck));
+            operator.interfere(dice.pick(stuck.isEmpty() ? unfinished : stuck));
         } else {
             Run run = dice.pick(unfinished);
             if (dice.chance(0.5) || !signalCurrentStep(run)) {
@@ -128,41 +222,22 @@ final class GraphWorkload {
         for (int left = dice.between(0, 4); left > 0; left--) {
             List<Run> stuck = unfinishedRuns().stream().filter(this::isStuck).toList();
             if (!stuck.isEmpty()) {
-                operate(dice.pick(stuck));
+                operator.interfere(dice.pick(stuck));
                 app.advance(Duration.ofMillis(dice.pick(DELAYS_MILLIS)));
             }
         }
     }
 
     private void start(String id) {
-        List<String> lines = releases.hasLargePlan() ? Collections.nCopies(100, "line ".repeat(40)) : List.of();
-        send(0, id, Workflow.<Root, Plan>start(new Plan("run" + startCount++, 0, 0, -1, lines)));
+        List<String> lines = releases.hasLargePlan()
+                ? Collections.nCopies(100, "line ".repeat(40))
+                : Collections.nCopies(dice.between(0, 1), "line");
+        send(0, id, Workflow.<Root, Plan>start(new Plan("run" + startCount++, 0, 0, 0, -1, new ArrayList<>(lines))));
     }
 
-    private void operate(Run run) {
-        String step = run.progress().step();
-        FanOutState fanOut = run.state.activeFanOut();
-        String path = fanOut == null || dice.chance(0.4)
-                ? step
-                : dice.pick(fanOut.active()).progress().step();
-        Step declared = run.graph.find(step);
-        int choice = dice.between(0, 5);
-        if (choice == 0) {
-            countOnReply(send(run, Workflow.<Root, Plan>retry()), GraphPath.OPERATOR_RETRIED);
-        } else if (choice <= 2) {
-            run.isUndoRequested = true;
-            countOnReply(send(run, Workflow.<Root, Plan>undo("planned")), GraphPath.OPERATOR_UNDID);
-        } else if (choice == 3) {
-            run.waivedSteps.add(step);
-            countOnReply(
-                    send(run, Workflow.<Root, Plan>undoAssumingNoEffect(path, "planned")),
-                    GraphPath.OPERATOR_ASSUMED_NO_EFFECT);
-        } else if (declared == null || declared.shape != Shape.COUNTER) { // The ledger relies on the counters.
-            run.skippedSteps.add(step);
-            countOnReply(
-                    send(run, Workflow.<Root, Plan>skip(path)),
-                    path.equals(step) ? GraphPath.OPERATOR_SKIPPED_STEP : GraphPath.OPERATOR_SKIPPED_BRANCH);
-        }
+    /** Returns the step at which a run is, or null if the running release lacks it. */
+    private Step currentStep(Run run) {
+        return run.graph.find(releases.running().get(), run.progress().step());
     }
 
     private List<Step> declaredSteps(Graph graph) {
@@ -179,8 +254,12 @@ final class GraphWorkload {
     }
 
     private boolean signalCurrentStep(Run run) {
-        Step step = run.graph.find(run.progress().step());
+        Step step = currentStep(run);
         if (run.progress().awaited() != AwaitedInput.VALUE || isStuck(run)) {
+            return false;
+        }
+        if (step.signals.isEmpty()) {
+            send(run, Workflow.<Root, Plan>status()); // A run notices a replaced wait when it is activated.
             return false;
         }
         signal(run.level, run.id, dice.pick(List.copyOf(step.signals.keySet())), run);
@@ -189,14 +268,27 @@ final class GraphWorkload {
 
     @SuppressWarnings("unchecked") // The signal is a request to the workflow of its level.
     private void signal(int level, String id, int type, Run run) {
-        Step current = run == null ? null : run.graph.find(run.progress().step());
+        Step current = run == null ? null : currentStep(run);
         SentSignal signal = new SentSignal(id, type, run, current == null || !current.signals.containsKey(type));
         signals.add(signal);
+        boolean wasStuck = run != null && isStuck(run);
+        int turn = run == null ? 0 : run.progress().turn();
         send(level, id, (Request<Root, Void>) Signal.of(level, type, signals.size() - 1))
                 .whenComplete((done, failure) -> {
                     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
                     signal.isAcknowledged = failure == null;
                     signal.isRejected = cause instanceof RequestRejected;
+                    ledger.require(
+                            !signal.isRejected
+                                    || signal.isEarly
+                                    || run.progress().turn() != turn
+                                    || run.progress().awaited() != AwaitedInput.VALUE
+                                    || run.graph.isChanged(current.name, Change.REMOVE)
+                                    || run.graph.isChanged(current.name, Change.REPLACE_WAIT)
+                                    || wasStuck,
+                            "A step that waits must accept its signal",
+                            signal,
+                            run);
                     ledger.countIf(signal.isRejected, GraphPath.SIGNAL_REJECTED);
                 });
     }
@@ -205,13 +297,8 @@ final class GraphWorkload {
         return send(run.level, run.id, request);
     }
 
-    @SuppressWarnings("unchecked") // All levels accept the same requests.
     private <R> CompletionStage<R> send(int level, String id, Request<Root, R> request) {
-        return app.entity((Class<Root>) GraphWorkflow.TYPES.get(level), id).ask(request);
-    }
-
-    private void countOnReply(CompletionStage<?> reply, GraphPath path) {
-        reply.thenRun(() -> ledger.count(path));
+        return app.entity(GraphWorkflow.typeOf(level), id).ask(request);
     }
 
     private List<Run> unfinishedRuns() {
@@ -239,7 +326,7 @@ final class GraphWorkload {
     }
 
     /** Sends the signals that runs are waiting for, until each unfinished run meets a condition. */
-    private void runUntilEach(Predicate<Run> condition, boolean retriesStuckRuns) {
+    private void runUntilEach(Predicate<Run> condition) {
         Instant deadline = app.now().plus(MAX_TIME_TO_FINISH);
         app.advance(Duration.ofSeconds(40));
         for (long pauseMillis = 500;
@@ -252,27 +339,40 @@ final class GraphWorkload {
                 if (run.progress().awaited() == AwaitedInput.VALUE && !isStuck(run)) {
                     requireNoSignalLost(run);
                     signalCurrentStep(run);
-                } else if (retriesStuckRuns && isStuck(run)) {
-                    countOnReply(send(run, Workflow.<Root, Plan>retry()), GraphPath.OPERATOR_RETRIED);
                 }
             }
             app.advance(Duration.ofMillis(pauseMillis));
         }
     }
 
-    /** A run must not wait for a signal that it has acknowledged, unless another visit may have used that up. */
+    /**
+     * A run must not wait for a signal that it has acknowledged or rejected. That says nothing if the signal may have
+     * been meant for another visit, step or run, or if a release has had no step for it.
+     */
     private void requireNoSignalLost(Run run) {
-        Step step = run.graph.find(run.progress().step());
-        if (step.isInLoop || step.isRetriedByDetour || erasedIds.contains(run.id) || run.mayBeRerouted()) {
+        Step step = currentStep(run);
+        boolean isShared = run.graph.steps().stream()
+                .anyMatch(other -> !other.name.equals(step.name)
+                        && !Collections.disjoint(other.signals.keySet(), step.signals.keySet()));
+        if (step.isInLoop || step.isRetriedByDetour || isShared || erasedIds.contains(run.id)) {
             return;
         }
+        boolean wasAlwaysAhead = run.releases.size() == 1
+                || !List.of(
+                                Change.REMOVE,
+                                Change.REDIRECT,
+                                Change.REPLACE_WAIT,
+                                Change.REORDER,
+                                Change.RETIRE,
+                                Change.RETIRE_LOOP,
+                                Change.DROP_DEADLINE)
+                        .contains(run.graph.change());
         for (SentSignal signal : signals) {
-            if (signal.isAcknowledged && signal.workflowId.equals(run.id) && step.signals.containsKey(signal.type)) {
+            if (signal.workflowId.equals(run.id) && step.signals.containsKey(signal.type)) {
+                ledger.require(!signal.isAcknowledged, "An acknowledged signal must not be lost", signal, run);
                 ledger.require(
-                        run.graph.steps().stream()
-                                .anyMatch(other -> !other.equals(step)
-                                        && !Collections.disjoint(other.signals.keySet(), step.signals.keySet())),
-                        "An acknowledged signal must not be lost",
+                        !signal.isRejected || signal.run == null || !wasAlwaysAhead,
+                        "A signal that is still needed must not be rejected",
                         signal,
                         run);
             }
@@ -315,7 +415,7 @@ final class GraphWorkload {
             if (run.id != null) {
                 ledger.require(!run.isUnfinished(), "settle() must wait for every run", run);
                 ledger.require(run.level == 0 || run.isErased, "No child may outlive its parent", run);
-                new OutcomeChecker(ledger, run, signals).check(usedSignals);
+                new OutcomeChecker(ledger, run, signals, new FailureCauses(ledger, cluster)).check(usedSignals);
             }
         }
         ledger.throwIfViolated();

@@ -2,6 +2,7 @@ package dev.muster.runtime.generator.graphs;
 
 import dev.muster.runtime.generator.PlannedFailure;
 import dev.muster.runtime.generator.graphs.Graph.Kind;
+import dev.muster.runtime.generator.graphs.Graph.Release;
 import dev.muster.runtime.generator.graphs.Graph.Shape;
 import dev.muster.runtime.generator.graphs.Graph.Step;
 import dev.muster.runtime.generator.graphs.Graph.Task;
@@ -10,9 +11,9 @@ import dev.muster.sharding.saga.SagaProgress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,6 +21,8 @@ import java.util.Set;
 /** Records what the generated workflows do to the outside world, and checks each action as it arrives. */
 final class Ledger {
     private final long seed;
+    private final Severity severity;
+    private final Map<String, String> bodies = new HashMap<>();
     private final List<Graph> graphs;
     private final double refusalRate;
     private final double throwRate;
@@ -32,7 +35,7 @@ final class Ledger {
     private final Map<String, String> compensations = new HashMap<>();
 
     private final List<Kept> trails = new ArrayList<>();
-    private final Set<GraphPath> reached = EnumSet.noneOf(GraphPath.class);
+    private final Set<Enum<?>> reached = new LinkedHashSet<>();
     private int effectCount;
     private boolean isRepaired;
     private String violation;
@@ -46,12 +49,28 @@ final class Ledger {
      */
     record Kept(int previous, String subject, int signal) {}
 
-    Ledger(long seed, List<Graph> graphs) {
+    /** What can go wrong in a seed. */
+    enum Severity {
+        FAULTS,
+        /**
+         * The kit injects no faults, so nothing may be slow. Services, code, operators and releases still interfere.
+         */
+        RESTARTS_ONLY,
+        FAULTLESS
+    }
+
+    Ledger(long seed, List<Graph> graphs, Severity severity) {
+        this.severity = severity;
+        this.isRepaired = severity == Severity.FAULTLESS;
         this.seed = seed;
         this.graphs = graphs;
         Dice dice = dice("rates");
-        refusalRate = dice.pick(List.of(0.0, 0.04, 0.15));
+        refusalRate = isRepaired ? 0 : dice.pick(List.of(0.0, 0.04, 0.15));
         throwRate = dice.pick(List.of(0.0, 0.0, 0.02, 0.08));
+    }
+
+    Severity severity() {
+        return severity;
     }
 
     Dice dice(String subject) {
@@ -75,7 +94,7 @@ final class Ledger {
         }
     }
 
-    void countIf(boolean isReached, GraphPath path) {
+    void countIf(boolean isReached, Enum<?> path) {
         if (isReached) {
             reached.add(path);
         }
@@ -85,7 +104,7 @@ final class Ledger {
         reached.add(path);
     }
 
-    Set<GraphPath> reachedPaths() {
+    Set<Enum<?>> reachedPaths() {
         return reached;
     }
 
@@ -113,7 +132,7 @@ final class Ledger {
 
     Operation operationOf(Plan plan, Step step, Task task, String item) {
         return operations.computeIfAbsent(Operation.idOf(plan.run(), step, task, item, plan.pass()), id -> {
-            Operation operation = new Operation(id, runOf(plan), step, task, plan.pass());
+            Operation operation = new Operation(id, runOf(plan), step, task, item, plan.pass(), plan.round());
             operation.isRefused = dice("refusal " + id).chance(refusalRate * scaleFor(step));
             operation.run.operations.add(operation);
             return operation;
@@ -173,7 +192,7 @@ final class Ledger {
                     && stored.step().equals(operation.step.name)
                     && run.plan().pass() == operation.pass;
             require(
-                    (stored.undoBecause().isEmpty() && !isLeavingStep) || run.mayBeRerouted(),
+                    stored.undoBecause().isEmpty() && !isLeavingStep,
                     "Nothing may start after a failure has been stored",
                     operation,
                     run);
@@ -187,29 +206,38 @@ final class Ledger {
             return;
         }
         operation.hasArrived = true;
-        if (operation.step.shape == Shape.FOR_EACH && !operation.run.isOverriddenAt(operation.step.name)) {
+        if (operation.step.shape == Shape.FOR_EACH) {
             long open = operation.run.operations.stream()
-                    .filter(other -> other.step.equals(operation.step) && other.pass == operation.pass)
-                    .filter(other -> other.hasArrived && !other.isAnswered)
+                    .filter(other -> other.step.name.equals(operation.step.name) && other.pass == operation.pass)
+                    .filter(other -> other.hasArrived && !other.isAnswered && !other.run.isOverriddenAt(other.path()))
                     .count();
             countIf(open > 1 && open == operation.step.concurrency, GraphPath.CONCURRENCY_LIMIT_REACHED);
             require(open <= operation.step.concurrency, "The concurrency limit must hold", operation, open);
         }
     }
 
+    void onBody(Operation operation, String key, String body) {
+        operation.run.callCount++;
+        String first = bodies.putIfAbsent(key, body);
+        require(
+                first == null || first.equals(body),
+                "All attempts under one key must have the same body",
+                operation,
+                operation.run);
+        countIf(
+                first != null && !first.startsWith(operation.run.plan().trail() + " "),
+                GraphPath.CALL_REPEATED_AFTER_PLAN_CHANGED);
+    }
+
     void onCall(Operation operation, String key) {
         onArrival(operation);
         require(
-                operation.key == null || operation.key.equals(key) || operation.run.mayBeRerouted(),
+                operation.key == null || operation.key.equals(key),
                 "All attempts in one pass must have the same key",
                 operation);
         operation.key = key;
         Operation owner = byKey.computeIfAbsent(key, any -> operation);
-        require(
-                owner.equals(operation) || operation.run.mayBeRerouted(),
-                "Each pass and item must have its own key",
-                operation,
-                owner);
+        require(owner.equals(operation), "Each pass and item must have its own key", operation, owner);
         countIf(operation.effectNumber > 0, GraphPath.CALL_REPEATED_AFTER_EFFECT);
     }
 
@@ -225,10 +253,16 @@ final class Ledger {
     }
 
     void onEffect(Operation operation) {
+        require(operation.effectNumber == 0, "A step must take effect only once in a pass", operation);
         require(
-                operation.effectNumber == 0 || operation.run.mayBeRerouted(),
-                "A step must take effect only once in a pass",
-                operation);
+                operation.run.isOverriddenAt(operation.path())
+                        || operation.run.operations.stream()
+                                .noneMatch(other -> other.path().equals(operation.path())
+                                        && other.round == operation.round
+                                        && other.isInEffect()),
+                "An effect that stands must not be repeated",
+                operation,
+                operation.run);
         operation.effectNumber = ++effectCount;
         countIf(operation.pass > 1 && operation.step.isInLoop, GraphPath.EFFECT_IN_LATER_PASS);
     }
@@ -250,9 +284,16 @@ final class Ledger {
         byKey.put(identity, latest);
         Operation original = latest.task.kind() == Kind.CALL ? byKey.get(originalKey) : findLatestEffect(latest);
         if (original == null || !original.isInEffect()) {
-            countIf(latest.task.undoesEvenIfUnknown(), GraphPath.COMPENSATED_WITHOUT_KNOWN_EFFECT);
+            Task declared = run.graph.isChanged(latest.step.name, Change.REMOVE_UNDO)
+                    ? run.graph.find(Release.FIRST, latest.step.name).tasks.stream()
+                            .filter(task -> task.name().equals(latest.task.name()))
+                            .findFirst()
+                            .orElseThrow()
+                    : latest.task;
+            countIf(declared.undoesEvenIfUnknown(), GraphPath.COMPENSATED_WITHOUT_KNOWN_EFFECT);
             require(
-                    latest.task.undoesEvenIfUnknown() || run.skippedSteps.contains(latest.step.name),
+                    run.attemptedPaths.contains(latest.path())
+                            && (declared.undoesEvenIfUnknown() || run.isSkippedAt(latest.path())),
                     "Only what has taken effect may be compensated",
                     latest,
                     run);
@@ -268,10 +309,11 @@ final class Ledger {
     private void requireReverseOrder(Operation compensated) {
         Run run = compensated.run;
         for (Operation other : run.operations) {
-            boolean isLater = other.effectNumber > compensated.effectNumber && !other.step.equals(compensated.step);
-            if (isLater && other.isInEffect() && other.task.undoKind() != null) {
+            boolean isLater =
+                    other.effectNumber > compensated.effectNumber && !other.step.name.equals(compensated.step.name);
+            if (isLater && other.needsCompensation()) {
                 require(
-                        run.isOverriddenAt(other.step.name),
+                        run.isOverriddenAt(other.path()),
                         "Steps must be compensated in reverse order",
                         compensated,
                         other);

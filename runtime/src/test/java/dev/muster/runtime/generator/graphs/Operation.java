@@ -1,5 +1,6 @@
 package dev.muster.runtime.generator.graphs;
 
+import dev.muster.runtime.generator.graphs.Graph.Release;
 import dev.muster.runtime.generator.graphs.Graph.Step;
 import dev.muster.runtime.generator.graphs.Graph.Task;
 
@@ -10,12 +11,15 @@ final class Operation {
     final Step step;
     final Task task;
     final int pass;
+    final int round;
+    final String item;
 
     boolean isEvaluated;
     boolean hasArrived;
     boolean isAnswered;
     boolean isRefused;
     boolean isCompensated;
+    int failedAttempts;
 
     /** The position of its effect among all effects; zero if it has had none. */
     int effectNumber;
@@ -26,7 +30,9 @@ final class Operation {
     /** The workflow that it has started; null until that is stored. */
     Run child;
 
-    Operation(String id, Run run, Step step, Task task, int pass) {
+    Operation(String id, Run run, Step step, Task task, String item, int pass, int round) {
+        this.item = item;
+        this.round = round;
         this.id = id;
         this.run = run;
         this.step = step;
@@ -36,6 +42,17 @@ final class Operation {
 
     static String idOf(String run, Step step, Task task, String item, int pass) {
         return run + "." + step.name + task.name() + item + "#" + pass;
+    }
+
+    /** Returns the name by which an operator refers to it. */
+    String path() {
+        return step.name + ((task.name() + item).isEmpty() ? "" : "/" + task.name() + item);
+    }
+
+    /** Returns whether its effect stands, although a release that the run has met declares how to reverse it. */
+    boolean needsCompensation() {
+        boolean mayLackUndo = run.graph.isChanged(step.name, Change.REMOVE_UNDO) && run.releases.contains(Release.NEXT);
+        return isInEffect() && (child != null || (task.undoKind() != null && !mayLackUndo));
     }
 
     /** Returns whether it has taken effect and has not been reversed. */

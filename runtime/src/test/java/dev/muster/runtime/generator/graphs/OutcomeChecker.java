@@ -1,26 +1,44 @@
 package dev.muster.runtime.generator.graphs;
 
 import dev.muster.runtime.generator.graphs.Graph.Kind;
+import dev.muster.runtime.generator.graphs.Graph.Release;
 import dev.muster.runtime.generator.graphs.Graph.Shape;
 import dev.muster.runtime.generator.graphs.Graph.Step;
 import dev.muster.runtime.generator.graphs.Graph.Task;
 import dev.muster.runtime.generator.graphs.Ledger.Kept;
 import dev.muster.sharding.UndoContext.Cause;
+import dev.muster.sharding.WorkflowStep;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Checks the effects that one finished run has left. An undone run must have compensated all that it can. For a
  * completed run, there must be a path through the graph on which each step has either taken effect in full, or has been
- * compensated and left by a detour, and nothing may have happened off that path.
+ * compensated and left by a detour, and nothing may have happened off that path. Each step follows one of the releases
+ * that the run has met.
  */
 final class OutcomeChecker {
+    private static final Map<Cause, GraphPath> DETOURS = Map.of(
+            Cause.REFUSED,
+            GraphPath.DETOUR_AFTER_REFUSAL,
+            Cause.TIMED_OUT,
+            GraphPath.DETOUR_AFTER_TIMEOUT,
+            Cause.RETRIES_EXHAUSTED,
+            GraphPath.DETOUR_AFTER_EXHAUSTED_RETRIES);
+
     private final Ledger ledger;
     private final Run run;
+    private final FailureCauses causes;
     private final List<SentSignal> signals;
 
     /** The number of the signal, or -1, for everything that the final plan has kept. */
@@ -29,9 +47,16 @@ final class OutcomeChecker {
     /** The visits that have left a trace, all of which the path must include. */
     private final Set<String> observedVisits = new HashSet<>();
 
-    private final Set<String> deadEnds = new HashSet<>();
+    /** A point in the search for a path, with the number of observed visits that the path so far explains. */
+    private record Position(String step, int pass, int explained) {}
 
-    OutcomeChecker(Ledger ledger, Run run, List<SentSignal> signals) {
+    /** The positions found so far, each with the rare paths on the way to it. */
+    private final Map<Position, Set<GraphPath>> found = new HashMap<>();
+
+    private final Deque<Position> unexplored = new ArrayDeque<>();
+
+    OutcomeChecker(Ledger ledger, Run run, List<SentSignal> signals, FailureCauses causes) {
+        this.causes = causes;
         this.ledger = ledger;
         this.run = run;
         this.signals = signals;
@@ -41,6 +66,11 @@ final class OutcomeChecker {
         List<Kept> trail = ledger.trailOf(run.plan());
         trail.forEach(entry -> checkKept(entry, usedSignals));
         List<String> lines = run.plan().lines();
+        ledger.require(
+                lines.stream().filter(line -> line.startsWith(run.name)).count()
+                        == (lines.isEmpty() ? 0 : trail.size()),
+                "A plan must contain only what was committed",
+                run);
         for (int index = 0; index < trail.size() && !lines.isEmpty(); index++) {
             ledger.require(
                     lines.get(lines.size() - 1 - index).equals(trail.get(index).subject()),
@@ -49,27 +79,17 @@ final class OutcomeChecker {
         }
         ledger.count(run.isDone() ? GraphPath.DONE : GraphPath.UNDONE);
         ledger.countIf(run.isDone() && run.level == 2, GraphPath.GRANDCHILD_DONE);
-        countRelease();
+        ledger.countIf(run.releases.size() > 1, run.graph.change());
         if (!run.isDone()) {
             run.operations.forEach(this::requireCompensated);
-        } else if (!run.mayBeRerouted()) {
+        } else {
             requirePath();
-        }
-    }
-
-    private void countRelease() {
-        if (run.hasMetFirstRelease && run.hasMetLaterRelease) {
-            ledger.countIf(run.graph.change() == Graph.Change.ADD, GraphPath.RUN_CROSSED_ADDED_STEP_RELEASE);
-            ledger.countIf(run.graph.change() == Graph.Change.REORDER, GraphPath.RUN_CROSSED_REORDERING_RELEASE);
-            ledger.countIf(run.graph.change() == Graph.Change.REMOVE, GraphPath.RUN_CROSSED_REMOVING_RELEASE);
         }
     }
 
     private void checkKept(Kept entry, Set<Integer> usedSignals) {
         ledger.require(
-                kept.put(entry.subject(), entry.signal()) == null || run.mayBeRerouted(),
-                "A step must be kept only once in a pass",
-                entry);
+                kept.put(entry.subject(), entry.signal()) == null, "A step must be kept only once in a pass", entry);
         if (entry.signal() < 0) {
             return;
         }
@@ -91,29 +111,25 @@ final class OutcomeChecker {
     private void requireCompensated(Operation operation) {
         boolean isReleasedChild = operation.child != null && operation.step.isInLoop;
         ledger.require(
-                !needsCompensation(operation) || isReleasedChild || run.isOverriddenAt(operation.step.name),
+                !operation.needsCompensation() || isReleasedChild || run.isOverriddenAt(operation.path()),
                 "An undone workflow must have compensated everything",
                 operation,
                 run);
     }
 
-    private static boolean needsCompensation(Operation operation) {
-        return operation.isInEffect() && (operation.task.undoKind() != null || operation.child != null);
-    }
-
     private void requirePath() {
         for (Operation operation : run.operations) {
-            if ((operation.hasArrived || kept.containsKey(operation.id)) && !isOptional(operation.step.name)) {
+            if (operation.hasArrived || kept.containsKey(operation.id)) {
                 observedVisits.add(Ledger.visitOf(run.name, operation.step, operation.pass));
             }
         }
         kept.forEach((visit, signal) -> {
-            if (signal >= 0 && !isOptional(visit.substring(run.name.length() + 1, visit.lastIndexOf('@')))) {
+            if (signal >= 0) {
                 observedVisits.add(visit);
             }
         });
         ledger.require(
-                findPath(run.graph.steps().get(0).name, 0, 0),
+                findPath(),
                 "A completed workflow must have had the effects of one path",
                 run,
                 run.plan(),
@@ -121,117 +137,138 @@ final class OutcomeChecker {
                 kept);
     }
 
-    private boolean isOptional(String step) {
-        return run.isOverriddenAt(step) || (run.hasMetLaterRelease && run.graph.isAffectedByChange(step));
+    /** A swap must not change which steps run, so it is checked against the first release alone. */
+    private Set<Release> releases() {
+        return run.graph.change() == Change.REORDER ? EnumSet.of(Release.FIRST) : run.releases;
     }
 
-    /** Returns whether a path from this step to the end explains the visits that are not yet {@code explained}. */
-    private boolean findPath(String from, int firstPass, int explained) {
-        Step step = run.graph.find(from);
-        int pass = firstPass;
-        while (step != null && (step.shape == Shape.COUNTER || !step.targets.isEmpty())) {
-            if (step.shape == Shape.COUNTER && pass++ >= step.passLimit) {
-                return false;
-            }
-            ledger.countIf(step.shape == Shape.CHOICE, GraphPath.CHOICE_MADE);
-            step = run.graph.find(
-                    step.shape == Shape.COUNTER ? run.graph.successorOf(step) : ledger.choiceOf(run.name, step, pass));
-        }
-        if (step == null) {
-            return pass == run.plan().pass() && explained == observedVisits.size();
-        }
-        return pass <= run.plan().pass()
-                && deadEnds.add(step.name + " " + pass + " " + explained)
-                && findPathThrough(step, pass, explained);
-    }
-
-    private boolean findPathThrough(Step step, int pass, int explained) {
-        String visit = Ledger.visitOf(run.name, step, pass);
-        boolean isConditionFalse = step.isConditional && !ledger.holdsCondition(visit);
-        if (isConditionFalse && findPath(run.graph.successorOf(step), pass, explained)) {
-            ledger.count(GraphPath.CONDITION_FALSE);
-            return true;
-        }
-        // A step whose condition is false can still miss its deadline, if that condition throws at first.
-        int nowExplained = explained + (observedVisits.contains(visit) && !isConditionFalse ? 1 : 0);
-        String successor = isConditionFalse ? null : findSuccessorIfSucceeded(step, pass);
-        if (successor != null && findPath(successor, pass, nowExplained)) {
-            ledger.countIf(step.items.size() >= GraphGenerator.LARGE_FAN_OUT, GraphPath.LARGE_FAN_OUT_DONE);
-            return true;
-        }
-        for (Map.Entry<Cause, String> detour : step.detours.entrySet()) {
-            if (mayHaveFailed(step, pass, detour.getKey()) && findPath(detour.getValue(), pass, nowExplained)) {
-                ledger.countIf(detour.getKey() == Cause.REFUSED, GraphPath.DETOUR_AFTER_REFUSAL);
-                ledger.countIf(detour.getKey() == Cause.TIMED_OUT, GraphPath.DETOUR_AFTER_TIMEOUT);
-                ledger.countIf(detour.getKey() == Cause.RETRIES_EXHAUSTED, GraphPath.DETOUR_AFTER_EXHAUSTED_RETRIES);
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Returns the step that follows a success, or null if the step has not taken effect in full. */
-    private String findSuccessorIfSucceeded(Step step, int pass) {
-        String usual = run.graph.successorOf(step);
-        Integer signal = kept.get(Ledger.visitOf(run.name, step, pass));
-        if (signal != null) {
-            String target = step.signals.get(signals.get(signal).type);
-            return target == null ? usual : target;
-        }
-        if (isOptional(step.name)) {
-            // A wait whose signals all have the same target continues there when it is skipped.
-            boolean hasOwnSuccessor = step.next != null
-                    || step.isConditional
-                    || step.signals.isEmpty()
-                    || step.signals.containsValue(null);
-            return hasOwnSuccessor ? usual : step.signals.values().iterator().next();
-        }
-        if (step.tasks.isEmpty()) {
-            return step.keepsSignal ? null : usual;
-        }
-        return expectedOperations(step, pass).stream().allMatch(this::hasSucceeded) ? usual : null;
-    }
-
-    private boolean hasSucceeded(Operation operation) {
-        if (operation == null) {
-            return false;
-        }
-        // An undo gives up on a result that keep fails on, and completes the workflow if that was its last step.
-        boolean isKept = !operation.task.keepsResult() || kept.containsKey(operation.id) || run.isUndoRequested;
-        return isKept && (operation.isInEffect() || !operation.task.kind().hasOutsideEffect());
-    }
-
-    private boolean mayHaveFailed(Step step, int pass, Cause cause) {
-        if (isOptional(step.name)) {
-            return true;
-        }
-        List<Operation> started = expectedOperations(step, pass).stream()
-                .filter(operation -> operation != null)
-                .toList();
-        boolean hasCause = cause == Cause.TIMED_OUT
-                || started.stream()
-                        .anyMatch(operation -> cause == Cause.REFUSED
-                                ? operation.isRefused || operation.child != null
-                                : operation.task.kind() == Kind.CALL);
-        return hasCause
-                && !kept.containsKey(Ledger.visitOf(run.name, step, pass))
-                && started.stream().noneMatch(OutcomeChecker::needsCompensation);
-    }
-
-    /** Returns the operations that a success of the step needs, with null for each that has not been started. */
-    private List<Operation> expectedOperations(Step step, int pass) {
-        List<Operation> expected = new ArrayList<>();
-        for (Task task : step.tasks) {
-            for (String item : step.shape == Shape.FOR_EACH ? step.items : List.of("")) {
-                String id = Operation.idOf(run.name, step, task, item, pass);
-                Operation operation = ledger.findOperation(id);
-                if (!task.isConditional() || ledger.holdsCondition(id)) {
-                    expected.add(operation);
-                } else {
-                    ledger.require(operation == null, "A branch whose condition is false must not run", id);
+    private boolean findPath() {
+        releases()
+                .forEach(release ->
+                        reach(null, new Position(run.graph.stepsOf(release).get(0).name, 0, 0), null));
+        while (!unexplored.isEmpty()) {
+            Position position = unexplored.remove();
+            for (Release release : releases()) {
+                Step step = run.graph.find(release, position.step());
+                if (step != null) {
+                    explore(position, release, step);
                 }
             }
         }
-        return expected;
+        Position end = new Position(WorkflowStep.END, run.plan().pass(), observedVisits.size());
+        found.getOrDefault(end, Set.of()).forEach(ledger::count);
+        return found.containsKey(end);
+    }
+
+    private void reach(Position from, Position to, GraphPath rarePath) {
+        Set<GraphPath> paths = new TreeSet<>(found.getOrDefault(from, Set.of()));
+        Optional.ofNullable(rarePath).ifPresent(paths::add);
+        if (to.pass() <= run.plan().pass() && found.putIfAbsent(to, paths) == null) {
+            unexplored.add(to);
+        }
+    }
+
+    private void explore(Position from, Release release, Step step) {
+        int pass = from.pass();
+        String usual = Graph.successorOf(run.graph.stepsOf(release), step);
+        if (step.shape == Shape.COUNTER) {
+            if (pass < step.passLimit) {
+                reach(from, new Position(usual, pass + 1, from.explained()), null);
+            }
+            return;
+        }
+        String visit = Ledger.visitOf(run.name, step, pass);
+        boolean isConditionFalse = step.isRetired || (step.isConditional && !ledger.holdsCondition(visit));
+        int explained = from.explained() + (observedVisits.contains(visit) && !isConditionFalse ? 1 : 0);
+        if (isConditionFalse) {
+            reach(from, new Position(usual, pass, explained), GraphPath.CONDITION_FALSE);
+        } else {
+            GraphPath rarePath = step.shape == Shape.CHOICE
+                    ? GraphPath.CHOICE_MADE
+                    : step.items.size() >= GraphGenerator.LARGE_FAN_OUT ? GraphPath.LARGE_FAN_OUT_DONE : null;
+            findSuccessorIfSucceeded(step, pass, usual)
+                    .ifPresent(target -> reach(from, new Position(target, pass, explained), rarePath));
+        }
+        // A step whose condition is false can still be skipped or miss its deadline, if that condition throws at first.
+        findTargetsOfSkips(release, step).forEach(target -> reach(from, new Position(target, pass, explained), null));
+        step.detours.forEach((cause, target) -> {
+            if (mayHaveFailed(step, pass, cause)) {
+                reach(from, new Position(target, pass, explained), DETOURS.get(cause));
+            }
+        });
+    }
+
+    /** A skip leads to the target that it names, or else to the step's only successor. */
+    private List<String> findTargetsOfSkips(Release release, Step step) {
+        List<String> declared = run.graph.targetsAfterSuccess(release, step);
+        List<String> targets = new ArrayList<>();
+        for (Run.Repair repair : run.repairs) {
+            if (repair.isSkip()
+                    && repair.path().equals(step.name)
+                    && (repair.target() != null || declared.size() == 1)) {
+                targets.add(repair.target() == null ? declared.get(0) : repair.target());
+            }
+        }
+        return targets;
+    }
+
+    /** Returns the step that follows a success, unless the step has not taken effect in full. */
+    private Optional<String> findSuccessorIfSucceeded(Step step, int pass, String usual) {
+        if (!step.targets.isEmpty()) {
+            return Optional.of(ledger.choiceOf(run.name, step, pass));
+        }
+        Integer signal = kept.get(Ledger.visitOf(run.name, step, pass));
+        if (signal != null && !step.signals.isEmpty()) {
+            return Optional.of(Objects.requireNonNullElse(step.signals.get(signals.get(signal).type), usual));
+        }
+        List<String> items = step.shape == Shape.FOR_EACH ? step.items : List.of("");
+        boolean hasSucceeded = step.tasks.isEmpty()
+                ? !step.keepsSignal
+                : step.tasks.stream()
+                        .allMatch(task -> items.stream().allMatch(item -> hasSucceeded(step, task, item, pass)));
+        return hasSucceeded ? Optional.of(usual) : Optional.empty();
+    }
+
+    private boolean hasSucceeded(Step step, Task task, String item, int pass) {
+        String id = Operation.idOf(run.name, step, task, item, pass);
+        Operation operation = ledger.findOperation(id);
+        if (task.isConditional() && !ledger.holdsCondition(id)) {
+            ledger.require(
+                    operation == null || !(operation.hasArrived || kept.containsKey(id)),
+                    "A branch whose condition is false must not run",
+                    id);
+            return true;
+        }
+        if (run.isSkippedAt(step.name + "/" + task.name() + item)) {
+            return true;
+        }
+        // An undo gives up on a result that keep fails on, and completes the workflow if that was its last step.
+        boolean isKept = !task.keepsResult() || kept.containsKey(id) || run.isUndoRequested;
+        return operation != null
+                && ((isKept && (operation.isInEffect() || !task.kind().hasOutsideEffect()))
+                        || standsFromEarlierTry(operation));
+    }
+
+    private boolean standsFromEarlierTry(Operation operation) {
+        boolean isOncePerRound = releases().stream().allMatch(release -> {
+            Step step = run.graph.find(release, operation.step.name);
+            return step == null || run.graph.canSucceedTwice(release, step);
+        });
+        boolean stands = operation.task.kind() != Kind.CHILD
+                && run.operations.stream()
+                        .anyMatch(other -> other.path().equals(operation.path())
+                                && other.pass < operation.pass
+                                && (other.round == operation.round || !isOncePerRound)
+                                && other.isInEffect());
+        ledger.countIf(stands, GraphPath.EFFECT_STOOD_THROUGH_RETRY);
+        return stands;
+    }
+
+    private boolean mayHaveFailed(Step step, int pass, Cause cause) {
+        return causes.explains(run, step.name, cause)
+                && !kept.containsKey(Ledger.visitOf(run.name, step, pass))
+                && run.operations.stream()
+                        .filter(operation -> operation.step.name.equals(step.name) && operation.pass == pass)
+                        .noneMatch(operation -> operation.needsCompensation() && !run.isOverriddenAt(operation.path()));
     }
 }

@@ -1,11 +1,14 @@
 package dev.muster.runtime.generator.graphs;
 
+import dev.muster.runtime.generator.graphs.Graph.Release;
 import dev.muster.runtime.generator.graphs.GraphWorkflow.Plan;
+import dev.muster.sharding.saga.FanOutState;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
 import dev.muster.sharding.saga.WorkflowState;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -17,11 +20,17 @@ final class Run {
     final Graph graph;
     final List<Operation> operations = new ArrayList<>();
 
-    /** The steps that an operator has tried to skip, and for whose effects that operator is then responsible. */
-    final Set<String> skippedSteps = new HashSet<>();
+    /** The requests of operators, without those that were rejected. */
+    final List<Repair> repairs = new ArrayList<>();
 
-    /** The steps whose call an operator has declared to have had no effect, which may be wrong. */
-    final Set<String> waivedSteps = new HashSet<>();
+    /** The releases that have been running while it was unfinished. */
+    final Set<Release> releases = EnumSet.noneOf(Release.class);
+
+    /** The paths of the steps and branches whose call or message has been stored as started. */
+    final Set<String> attemptedPaths = new HashSet<>();
+
+    /** The steps at which it has stayed for longer than the running release allowed. */
+    final Set<String> overdueSteps = new HashSet<>();
 
     /** The entity's id; null until the start is stored. */
     String id;
@@ -30,8 +39,20 @@ final class Run {
     Instant lastWrite = Instant.MIN;
     boolean isErased;
     boolean isUndoRequested;
-    boolean hasMetFirstRelease;
-    boolean hasMetLaterRelease;
+    boolean hasFailed;
+    int callCount;
+
+    /**
+     * A request of an operator.
+     *
+     * @param path the step or branch for whose effect the operator vouches, perhaps wrongly; empty for a plain undo
+     * @param target the step that a skip names; null if it names none
+     */
+    record Repair(boolean isSkip, String path, String target) {
+        boolean covers(String other) {
+            return other.equals(path) || other.startsWith(path + "/");
+        }
+    }
 
     Run(String name, int level, Graph graph) {
         this.name = name;
@@ -59,17 +80,32 @@ final class Run {
         return !progress().undoBecause().isEmpty() || state.flowOrEmpty().detour() != null;
     }
 
-    boolean isOverriddenAt(String step) {
-        return skippedSteps.contains(step) || waivedSteps.contains(step);
+    boolean isOverriddenAt(String path) {
+        return repairs.stream().anyMatch(repair -> repair.covers(path));
     }
 
-    /** Returns whether an operator may have skipped a removed step, whose successor the release no longer defines. */
-    boolean mayBeRerouted() {
-        return graph.change() == Graph.Change.REMOVE && skippedSteps.stream().anyMatch(graph::isAffectedByChange);
+    boolean isSkippedAt(String path) {
+        return repairs.stream().anyMatch(repair -> repair.isSkip() && repair.covers(path));
+    }
+
+    /** Returns whether the status asks an operator to name the next step. */
+    boolean needsTarget() {
+        return progress().isStuck() && progress().trouble().contains("name the next step");
+    }
+
+    /** Returns the progress of the current step or, if it has branches, of each of them. */
+    List<SagaProgress> activities() {
+        FanOutState fanOut = state.activeFanOut();
+        return fanOut == null
+                ? List.of(progress())
+                : fanOut.active().stream()
+                        .map(FanOutState.ActiveBranch::progress)
+                        .toList();
     }
 
     @Override
     public String toString() {
-        return name + " " + progress();
+        return name + " " + graph.change() + " of s" + graph.changedIndex() + " " + releases + repairs + " "
+                + progress();
     }
 }

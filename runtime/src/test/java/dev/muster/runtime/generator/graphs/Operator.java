@@ -1,0 +1,99 @@
+package dev.muster.runtime.generator.graphs;
+
+import dev.muster.runtime.ApplicationKit;
+import dev.muster.runtime.generator.graphs.Graph.Release;
+import dev.muster.runtime.generator.graphs.Graph.Shape;
+import dev.muster.runtime.generator.graphs.Graph.Step;
+import dev.muster.runtime.generator.graphs.GraphWorkflow.Root;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.entity.OverdueWork;
+import dev.muster.sharding.entity.RepairCommand;
+import dev.muster.sharding.simulation.SimulatedCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+
+/** Sends the requests with which an operator repairs a workflow, and records those that may have been accepted. */
+@SuppressWarnings("FutureReturnValueIgnored") // Any request may be rejected or lost; the ledger sees what happens.
+record Operator(ApplicationKit app, SimulatedCluster cluster, Ledger ledger, Dice dice) {
+    void interfere(Run run) {
+        String step = run.progress().step();
+        String path = dice.chance(0.4) ? step : dice.pick(run.activities()).step();
+        Release release = run.graph.find(Release.FIRST, step) == null ? Release.NEXT : Release.FIRST;
+        Step declared = run.graph.find(release, step);
+        int choice = dice.between(0, 6);
+        if (choice == 0) {
+            retry(run);
+        } else if (choice <= 2) {
+            run.isUndoRequested = true;
+            repair(run, new Run.Repair(false, "", null), Workflow.undo("planned"), GraphPath.OPERATOR_UNDID);
+        } else if (choice == 3) {
+            repair(
+                    run,
+                    new Run.Repair(false, path, null),
+                    Workflow.undoAssumingNoEffect(path, "planned"),
+                    GraphPath.OPERATOR_ASSUMED_NO_EFFECT);
+        } else if (declared.shape == Shape.COUNTER) {
+            retry(run); // The ledger relies on the counters.
+        } else if (choice == 4 && run.graph.change() != Change.REORDER) {
+            run.releases.add(release);
+            String target = dice.pick(run.graph.targetsAfterSuccess(release, declared));
+            repair(
+                    run,
+                    new Run.Repair(true, step, target),
+                    Workflow.skip(step, target),
+                    GraphPath.OPERATOR_NAMED_TARGET);
+        } else {
+            repair(
+                    run,
+                    new Run.Repair(true, path, null),
+                    Workflow.skip(path),
+                    path.equals(step) ? GraphPath.OPERATOR_SKIPPED_STEP : GraphPath.OPERATOR_SKIPPED_BRANCH);
+        }
+    }
+
+    void retry(Run run) {
+        send(run, Workflow.retry()).thenRun(() -> ledger.count(GraphPath.OPERATOR_RETRIED));
+    }
+
+    /** Names the step that the first release would have run next, so this excuses nothing. */
+    void nameNextStep(Run run) {
+        List<Step> steps = run.graph.steps();
+        String current = run.progress().step();
+        String target = Graph.successorOf(steps, run.graph.find(Release.FIRST, current));
+        if (run.graph.change() == Change.REORDER) {
+            Step first = steps.get(run.graph.changedIndex());
+            Step second = steps.get(run.graph.changedIndex() + 1);
+            String other = current.equals(first.name) ? second.name : first.name;
+            target = run.progress().trouble().contains("would miss") ? other : Graph.successorOf(steps, second);
+        }
+        send(run, Workflow.skip(current, target));
+    }
+
+    /** Tries to discard each overdue message and reminder of a workflow, none of which it can do without. */
+    void discardOverdueWork() {
+        OverdueWork overdue = cluster.overdueWork();
+        overdue.list(Duration.ZERO, app.now().toEpochMilli()).forEach(item -> {
+            overdue.submit(item.entity(), item.key(), RepairCommand.Action.REMOVE, true);
+            ledger.count(GraphPath.OPERATOR_TRIED_TO_DISCARD);
+        });
+    }
+
+    private void repair(Run run, Run.Repair repair, Request<Root, WorkflowStatus> request, GraphPath path) {
+        run.repairs.add(repair);
+        send(run, request).whenComplete((status, failure) -> {
+            ledger.countIf(failure == null, path);
+            if ((failure instanceof CompletionException ? failure.getCause() : failure) instanceof RequestRejected) {
+                run.repairs.remove(repair);
+            }
+        });
+    }
+
+    private CompletionStage<WorkflowStatus> send(Run run, Request<Root, WorkflowStatus> request) {
+        return app.entity(GraphWorkflow.typeOf(run.level), run.id).ask(request);
+    }
+}
