@@ -194,4 +194,15 @@ public final class ForEachStep<P, I, R> {
         step.onRetriesExhausted(target);
         return this;
     }
+
+    /**
+     * Sets whether an item that has succeeded and has no compensation runs again when a failure transition leads back
+     * to this step. See {@link WorkflowStep#repeatOnRetry}.
+     *
+     * @return this step
+     */
+    public ForEachStep<P, I, R> repeatOnRetry(boolean repeats) {
+        step.repeatOnRetry(repeats);
+        return this;
+    }
 }

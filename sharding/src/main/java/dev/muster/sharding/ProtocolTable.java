@@ -183,6 +183,7 @@ public final class ProtocolTable {
         } catch (IllegalStateException invalid) {
             throw new IllegalArgumentException(invalid.getMessage(), invalid);
         }
+        definition.warnAboutUndeclaredRetries();
         return definition.stepNames();
     }
 

@@ -663,7 +663,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     }
 
     /**
-     * Returns the current plan, including the results that {@link WorkflowStep#keep} has added to it.
+     * Returns the current plan, including the results that {@link WorkflowStep#keep} has added to it. A step function
+     * must use its own argument instead, which stays the same for all attempts at a call.
      *
      * @throws IllegalStateException if the workflow has not been started
      */

@@ -158,6 +158,20 @@ public final class WorkflowStep<P, R> {
         return addDetour(UndoContext.Cause.RETRIES_EXHAUSTED, target);
     }
 
+    /**
+     * Sets whether a branch that has succeeded and has no compensation runs again when a failure transition leads back
+     * to its step. Call this on a branch, or on a {@link Workflow#parallel} step for all its branches. By default it is
+     * left out, unless the way back may have changed its request or begun another round of a loop.
+     *
+     * @param repeats true for a lookup that each try needs. False for an effect such as a payment, which is then left
+     *     out until the step succeeds or the workflow reaches a step that follows its success
+     * @return this step
+     */
+    public WorkflowStep<P, R> repeatOnRetry(boolean repeats) {
+        definition.setRepeatsOnRetry(repeats);
+        return this;
+    }
+
     private WorkflowStep<P, R> addDetour(UndoContext.Cause cause, String target) {
         definition.addDetour(cause, Objects.requireNonNull(target, "the target of a transition must not be null"));
         return this;

@@ -166,6 +166,113 @@ class WorkflowReleasesTest {
     }
 
     @Test
+    void a_removed_step_that_jumped_over_an_alternative_is_not_skipped_into_it() {
+        Harness flow = new Harness(w -> {
+            marking(w, "order");
+            if (!isNew) {
+                resting(w, "charge").next(END);
+            }
+            marking(w, "invoice");
+        });
+        switchRelease(flow);
+
+        flow.kit.ask(Scripted.skip("charge"));
+
+        assertThat(flow.position()).isEqualTo("DONE");
+        assertThat(flow.text()).isEqualTo("order");
+    }
+
+    @Test
+    void a_step_is_not_retried_after_a_release_has_removed_its_unfinished_compensation() {
+        Harness flow = new Harness(w -> {
+            WorkflowStep<Plan, String> charge =
+                    w.calling("charge", bank).within(ofSeconds(5)).onTimeout("charge");
+            if (!isNew) {
+                charge.undo(plan -> w.call(refunds::call)).undoEvenIfUnknown();
+            }
+        });
+        flow.kit.advance(ofSeconds(6));
+
+        switchRelease(flow);
+        flow.advanceHours(1);
+
+        assertThat(flow.position()).isEqualTo("STUCK charge");
+        assertThat(bank.keys).hasSize(1);
+    }
+
+    @Test
+    void a_refused_step_that_is_reached_again_follows_its_stored_failure_transition() {
+        Harness flow = new Harness(w -> {
+            if (isNew) {
+                resting(w, "wait");
+            }
+            w.calling("charge", bank).onRefused("invoice").next(END);
+            marking(w, "invoice");
+            if (!isNew) {
+                resting(w, "wait");
+            }
+        });
+        bank.last().completeExceptionally(new RequestRejected("expired"));
+        flow.kit.advance(ofSeconds(1));
+
+        switchRelease(flow);
+        flow.advanceHours(1);
+
+        assertThat(flow.position()).isEqualTo("DONE");
+        assertThat(bank.keys).hasSize(1);
+    }
+
+    @Test
+    void a_step_that_is_moved_during_the_pause_before_a_retry_is_not_missed() {
+        Harness flow = new Harness(w -> {
+            if (isNew) {
+                marking(w, "screen");
+            }
+            w.step("charge", plan -> w.refuse("busy")).onRefused("later");
+            if (!isNew) {
+                marking(w, "screen");
+            }
+            marking(w, "ship").next(END);
+            resting(w, "later").next("charge");
+        });
+
+        switchRelease(flow);
+        flow.advanceHours(1);
+
+        assertThat(flow.status().reason()).contains("would miss [screen]");
+    }
+
+    @Test
+    void a_step_that_replaces_a_wait_checks_its_own_condition() {
+        Harness flow = new Harness(w -> {
+            if (isNew) {
+                w.calling("pay", bank).when(plan -> false);
+            } else {
+                w.waitFor("pay", Note.class);
+            }
+        });
+
+        switchRelease(flow);
+
+        assertThat(flow.position()).isEqualTo("DONE");
+        assertThat(bank.keys).isEmpty();
+    }
+
+    @Test
+    void a_failing_condition_does_not_delay_an_undo_if_a_later_step_acts_anyway() {
+        Harness flow = new Harness(w -> {
+            w.calling("quote", bank);
+            w.idle("insure").when(plan -> plan.text().charAt(0) == 'y');
+            w.calling("ship", bank);
+        });
+        flow.kit.ask(Scripted.undo("canceled"));
+
+        bank.last().complete("5");
+
+        assertThat(flow.position()).isEqualTo("UNDONE");
+    }
+
+    @Test
     void a_wait_keeps_the_result_of_its_condition() {
         Harness flow = new Harness(w -> w.waitFor("review", Note.class).when(plan -> !isNew));
 

@@ -5,10 +5,13 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.Scripted.Harness;
+import dev.muster.sharding.Scripted.Note;
+import dev.muster.sharding.Scripted.Plan;
 import dev.muster.sharding.Scripted.Service;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
@@ -52,8 +55,25 @@ class WorkflowRetriesTest {
         assertThat(String.join(" ", paid)).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({", ann ann cy", "true, ann ann cy", "false, ann cy"})
+    void the_declaration_decides_whether_an_amendment_repeats_an_item(Boolean repeats, String expected) {
+        Harness flow = new Harness(w -> {
+            ForEachStep<Plan, String, String> step = w.forEach(
+                    "pay", plan -> List.of("ann", "cy"), name -> name, (plan, name) -> w.call(key -> pay(name)));
+            Optional.ofNullable(repeats).ifPresent(step.onRefused("amend").next(END)::repeatOnRetry);
+            w.waitFor("amend", Note.class)
+                    .keep((plan, note) -> plan.plus(note.text()))
+                    .next("pay");
+        });
+
+        flow.kit.ask(new Note("more"));
+
+        assertThat(String.join(" ", paid)).isEqualTo(expected);
+    }
+
     @Test
-    void a_branch_runs_again_only_if_it_now_asks_another_entity() {
+    void a_branch_runs_again_only_if_its_request_has_changed() {
         Harness flow = new Harness(w -> {
             w.parallel(
                             "offer",

@@ -91,6 +91,7 @@ public final class NodeConfig {
         roles.add(MessageRoles.STORED_MESSAGES);
         roles.add(MessageRoles.STORED_TRACES);
         roles.add(MessageRoles.WORKFLOW_GRAPHS);
+        roles.add(MessageRoles.OPEN_WORKFLOW_STEPS);
         roles.add(MessageRoles.WATCHES);
         roles.add(MessageRoles.LOAD_REPORTS);
         roles.add(MessageRoles.STORE_REPORTS);

@@ -20,6 +20,11 @@ public interface ClusterFeatures {
         return true;
     }
 
+    /** Returns whether all members can continue a workflow that is between two steps. */
+    default boolean supportsOpenWorkflowSteps() {
+        return true;
+    }
+
     /**
      * Returns whether the store rejects a former owner's events for this entity type at write time, as opposed to
      * detecting them at recovery.

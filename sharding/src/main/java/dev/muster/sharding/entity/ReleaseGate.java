@@ -25,17 +25,15 @@ final class ReleaseGate {
      * @throws ReleaseMismatchException when the write has to wait until the rollout is over
      */
     static void checkWorkflowState(EntityTypeContext typeContext, Object state) {
-        EntitySchema reader = typeContext.rollout().readerSchema();
         if (state instanceof WorkflowState<?> workflow
                 && workflow.progress().isBetweenSteps()
-                && reader != null
-                && !reader.supportsWorkflowDecisions()) {
+                && !typeContext.features().supportsOpenWorkflowSteps()) {
             throw new ReleaseMismatchException(
-                    "an earlier version of Muster is running or may be rolled back to, and cannot continue a workflow whose next step is open: "
+                    "an earlier version of Muster is running, and cannot continue a workflow whose next step is open: "
                             + workflow.progress().trouble());
         }
         if (state instanceof WorkflowState<?> workflow && workflow.flow() != null) {
-
+            EntitySchema reader = typeContext.rollout().readerSchema();
             if (!typeContext.features().supportsWorkflowGraphs()
                     || (reader != null && !reader.supportsWorkflowGraphs())) {
                 throw new ReleaseMismatchException(

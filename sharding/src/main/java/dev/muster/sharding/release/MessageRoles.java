@@ -25,6 +25,9 @@ public final class MessageRoles {
     /** The role of a member that can continue workflows with loops, detours, branches and children. */
     public static final String WORKFLOW_GRAPHS = MembershipView.INTERNAL_ROLE_PREFIX + "workflow-graphs";
 
+    /** The role of a member that can continue a workflow whose next step is open. */
+    public static final String OPEN_WORKFLOW_STEPS = MembershipView.INTERNAL_ROLE_PREFIX + "open-steps";
+
     /** The role of a member whose entities answer polls. */
     public static final String WATCHES = MembershipView.INTERNAL_ROLE_PREFIX + "watches";
 

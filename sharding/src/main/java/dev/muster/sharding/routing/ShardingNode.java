@@ -394,6 +394,11 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     }
 
     @Override
+    public boolean supportsOpenWorkflowSteps() {
+        return allMembersMatch(roles -> hasRoleIfSelfHasIt(roles, MessageRoles.OPEN_WORKFLOW_STEPS));
+    }
+
+    @Override
     public boolean supportsJournalFence(String typeName) {
         return !unfencedTypes.contains(typeName) && !unfencedTypes.contains("*");
     }

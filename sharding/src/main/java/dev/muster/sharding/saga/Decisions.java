@@ -4,6 +4,7 @@ import dev.muster.sharding.Wire;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What an unfinished workflow has decided, so that neither a retry nor a release decides it differently. The component
@@ -13,8 +14,9 @@ import java.util.SortedMap;
  *     so it applies only while the workflow is in that turn
  * @param otherFailures the failures that were not attempts at a call, by the tag of the current step or branch
  * @param pinnedPlans the plans with which unfinished calls were first attempted, newest first
- * @param standingBranches for each step that has failed, the branches that took effect and have no compensation. Each
- *     has the entity that it asked, or an empty text
+ * @param standingBranches by step and branch, true if its effect has outlasted a failure of the step, and false if
+ *     it has only paused or done nothing
+ * @param compensatedFailure the failure for which the current step is being compensated, if a request has replaced it
  */
 @Wire("Workflow.Decisions")
 public record Decisions(
@@ -22,9 +24,10 @@ public record Decisions(
         RouteState route,
         SortedMap<String, Integer> otherFailures,
         List<PinnedPlan> pinnedPlans,
-        SortedMap<String, SortedMap<String, String>> standingBranches) {
-    static final Decisions UNKNOWN =
-            new Decisions(0, RouteState.UNKNOWN, Collections.emptySortedMap(), List.of(), Collections.emptySortedMap());
+        SortedMap<String, SortedMap<String, Boolean>> standingBranches,
+        SagaHistory.@Nullable Failure compensatedFailure) {
+    static final Decisions UNKNOWN = new Decisions(
+            0, RouteState.UNKNOWN, Collections.emptySortedMap(), List.of(), Collections.emptySortedMap(), null);
 
     public int otherFailuresOf(String tag) {
         return otherFailures.getOrDefault(tag, 0);

@@ -1,6 +1,7 @@
 package dev.muster.sharding.saga;
 
 import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.saga.RouteState.Exit;
 import dev.muster.sharding.saga.RouteState.Visit;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -32,7 +33,7 @@ final class Route {
     private final StepGraph graph;
     private final List<Visit> visits;
     private @Nullable Visit current;
-    private List<String> ahead;
+    private List<Prospect> prospects;
     private @Nullable String target;
     private boolean isTargetNamed;
     private boolean isWaiting;
@@ -41,7 +42,7 @@ final class Route {
         this.graph = graph;
         this.visits = new ArrayList<>(stored.visits());
         this.current = stored.current();
-        this.ahead = stored.ahead();
+        this.prospects = stored.prospects();
         this.target = stored.target();
         this.isTargetNamed = stored.isTargetNamed();
         this.isWaiting = stored.isWaiting();
@@ -52,10 +53,13 @@ final class Route {
         Route route = new Route(graph, stored);
         if (stored.visits().isEmpty() && !progress.step().isEmpty()) {
             boolean isOnRetiredPath = graph.find(progress.step()) != null && !graph.isReachable(progress.step());
-            route.visits.add(new Visit(START, null, false, false));
+            route.visits.add(new Visit(START, null, Exit.IN_ORDER, false, false));
             for (String step : progress.done()) {
                 if (!graph.isRepeatable(step)) {
-                    route.visits.add(new Visit(step, null, false, isOnRetiredPath || flow.passOf(step) > 1));
+                    StepPolicy policy = graph.find(step);
+                    boolean mayHaveLooped =
+                            (policy == null || !policy.hasCompensation()) && (isOnRetiredPath || flow.passOf(step) > 1);
+                    route.visits.add(new Visit(step, null, Exit.IN_ORDER, mayHaveLooped, false));
                 }
             }
             route.isWaiting = progress.awaited() == AwaitedInput.VALUE;
@@ -68,11 +72,11 @@ final class Route {
                 ? new RouteState(
                         List.copyOf(visits),
                         describe(step),
-                        List.copyOf(graph.stepsAhead(step)),
+                        Prospect.allOf(graph, step),
                         target,
                         isTargetNamed,
                         isWaiting)
-                : new RouteState(List.copyOf(visits), current, ahead, target, isTargetNamed, isWaiting);
+                : new RouteState(List.copyOf(visits), current, prospects, target, isTargetNamed, isWaiting);
     }
 
     Route copy() {
@@ -80,22 +84,30 @@ final class Route {
     }
 
     private Visit describe(String step) {
-        boolean isDecision = graph.isDecision(step);
-        return new Visit(step, isDecision ? null : graph.successorOf(step), isDecision, graph.isRepeatable(step));
+        Exit exit = exitOf(step);
+        return new Visit(
+                step, exit == Exit.DECISION ? null : graph.successorOf(step), exit, graph.isRepeatable(step), false);
+    }
+
+    private Exit exitOf(String step) {
+        return graph.isDecision(step) ? Exit.DECISION : graph.isJump(step) ? Exit.JUMP : Exit.IN_ORDER;
     }
 
     boolean isWaiting() {
         return isWaiting;
     }
 
-    void onWaitStarted() {
-        isWaiting = true;
+    void setWaiting(boolean waits) {
+        isWaiting = waits;
     }
 
     /** Returns whether a step is on the route and will not run again. */
     boolean isPassedForGood(String step) {
         int index = indexOf(step);
-        return index >= 0 && !visits.get(index).isInLoop() && !graph.isRepeatable(step);
+        return index >= 0
+                && !visits.get(index).wasConditionFalse()
+                && !visits.get(index).isInLoop()
+                && !graph.isRepeatable(step);
     }
 
     /** Sets the step that follows the current one, whatever the graph declares. */
@@ -105,16 +117,19 @@ final class Route {
     }
 
     /** Records that the current step has ended without failing, and the step that it has chosen, if any. */
-    void onStepPassed(String step, @Nullable String chosen) {
+    void onStepPassed(String step, @Nullable String chosen, boolean wasConditionFalse) {
         if (!isTargetNamed) {
             target = graph.isDecision(step) ? chosen : null;
         }
         boolean isInLoop = graph.isRepeatable(step) || (current != null && current.isInLoop());
-        visits.add(new Visit(step, graph.isDecision(step) ? target : null, graph.isDecision(step), isInLoop));
+        visits.add(new Visit(step, graph.isDecision(step) ? target : null, exitOf(step), isInLoop, wasConditionFalse));
     }
 
-    /** Records that the current step has failed. It is not part of the route, so it can run again. */
-    void onDetour(String detour) {
+    /** Records that the current step has failed. If the detour can lead back to it, it stays free to run again. */
+    void onDetour(String step, String detour) {
+        if (!detour.equals(step) && (detour.equals(StepGraph.END) || !graph.canReach(detour, step))) {
+            visits.add(new Visit(step, detour, Exit.FAILURE, false, false));
+        }
         target = detour;
         isTargetNamed = false;
     }
@@ -138,16 +153,22 @@ final class Route {
                 from = predecessor;
             }
         }
-        List<String> missed = isTargetNamed || StepGraph.END.equals(target) ? List.of() : findMissedSteps(from);
+        String next = target == null ? graph.successorOf(from) : target;
+        List<String> missed = isTargetNamed ? List.of() : findMissedSteps(step, from, next);
         if (!missed.isEmpty()) {
             return NextStep.open(
                     "the workflow would miss " + missed + ", which this release has moved before [" + step + "]");
         }
-        String next = target == null ? graph.successorOf(from) : target;
+
         // The jump of an operator is not an edge of the graph, so a step that is passed over later does not follow it.
         String edge = isTargetNamed && !isMissing(step) ? graph.successorOf(step) : next;
-        visits.replaceAll(visit -> visit.step().equals(step) && !visit.isDecision()
-                ? new Visit(step, edge, isTargetNamed && isMissing(step), visit.isInLoop())
+        visits.replaceAll(visit -> visit.step().equals(step) && !visit.isChosen()
+                ? new Visit(
+                        step,
+                        edge,
+                        isTargetNamed ? Exit.JUMP : visit.exit(),
+                        visit.isInLoop(),
+                        visit.wasConditionFalse())
                 : visit);
         if (isTargetNamed) {
             // A jump back to a step that was missed does not begin a new round.
@@ -155,7 +176,7 @@ final class Route {
             forgetRoundFrom(next);
         }
         current = null;
-        ahead = List.of();
+        prospects = List.of();
         target = null;
         isTargetNamed = false;
         isWaiting = false;
@@ -184,20 +205,27 @@ final class Route {
             if (graph.closesLoop(from, next)) {
                 forgetRoundFrom(next);
                 Set<String> body = graph.loopBody(from, next);
-                visits.removeIf(visit -> body.contains(visit.step()) && graph.isRepeatable(visit.step()));
+                visits.removeIf(visit -> body.contains(visit.step())
+                        && (visit.exit() == Exit.FAILURE || graph.isRepeatable(visit.step())));
             }
             int index = indexOf(next);
             if (index < 0) {
                 break;
             }
             Visit visit = visits.get(index);
+            if (visit.wasConditionFalse()) {
+                visits.remove(index);
+                break;
+            }
             if (visit.isInLoop()) {
                 return NextStep.open("this release has changed the loop of [" + next
                         + "], so it is unclear whether that step should run again");
             }
             from = next;
-            next = visit.isDecision() || graph.isDecision(from) ? visit.next() : graph.successorOf(from);
-            if (next == null || !graph.targetsAfterSuccess(from).contains(next)) {
+            next = visit.isChosen() || graph.isDecision(from) ? visit.next() : graph.successorOf(from);
+            List<String> declared =
+                    visit.exit() == Exit.FAILURE ? graph.targetsAfterFailure(from) : graph.targetsAfterSuccess(from);
+            if (next == null || !declared.contains(next)) {
                 return NextStep.open(
                         "this release leads back to [" + from + "], and lacks the transition that was chosen there");
             }
@@ -212,19 +240,24 @@ final class Route {
         }
     }
 
-    private List<String> findMissedSteps(String step) {
-        Set<String> stillAhead = ahead.isEmpty() ? Set.of() : graph.stepsAhead(step);
-        return ahead.stream()
-                .filter(other -> !stillAhead.contains(other)
-                        && indexOf(other) < 0
-                        && graph.isReachable(other)
-                        && graph.stepsAhead(other).contains(step))
+    private List<String> findMissedSteps(String step, String from, String next) {
+        boolean hasFailed = indexOf(step) < 0 || visits.get(indexOf(step)).exit() == Exit.FAILURE;
+        return prospects.stream()
+                .filter(prospect -> prospect.isFailure() == hasFailed)
+                .flatMap(prospect -> prospect.findMissed(graph, from, next).stream())
+                .filter(other -> indexOf(other) < 0)
+                .distinct()
                 .toList();
+    }
+
+    /** Returns whether another step has to act after this one, whatever the conditions and choices on the way yield. */
+    boolean mustActAfter(String step) {
+        return !isTargetNamed && !isMissing(step) && !graph.canEndAfter(step, this::isPassedForGood);
     }
 
     /** Returns the step whose only edge led to a missing step, and so now leads to whatever has taken its place. */
     private @Nullable String findPredecessor(String missing) {
-        if (current != null && current.isDecision()) {
+        if (current != null && current.exit() != Exit.IN_ORDER) {
             return null;
         }
         String later = missing;
@@ -234,11 +267,14 @@ final class Route {
                 continue;
             }
             boolean ledThere = visit.next() == null ? graph.isSequence() : later.equals(visit.next());
-            if (!ledThere || visit.isDecision() || graph.isDecision(visit.step())) {
+            if (!ledThere || visit.isChosen() || graph.isDecision(visit.step())) {
                 return null;
             }
             if (!isMissing(visit.step())) {
                 return visit.step();
+            }
+            if (visit.exit() == Exit.JUMP) {
+                return null;
             }
             later = visit.step();
         }

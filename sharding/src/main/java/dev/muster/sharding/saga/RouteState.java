@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The stored form of a {@link Route}. The component names are part of the storage format.
  *
- * @param visits the start, and then the steps that have not failed, in order and without earlier rounds of loops
+ * @param visits the start, and then the steps in order, without earlier rounds of loops and retries
  * @param current the current step as it was declared when the workflow reached it; null if that is unknown
- * @param ahead the steps that could follow its success at that time, without repeating a loop
+ * @param prospects what each of its edges led to at that time
  * @param target the step that was chosen to follow the current one; null if none has been
  * @param isTargetNamed whether an operator has chosen it
  * @param isWaiting whether the current step has begun to wait for a signal, so that its condition has held
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public record RouteState(
         List<Visit> visits,
         @Nullable Visit current,
-        List<String> ahead,
+        List<Prospect> prospects,
         @Nullable String target,
         boolean isTargetNamed,
         boolean isWaiting) {
@@ -29,9 +29,24 @@ public record RouteState(
      *
      * @param step empty for the start
      * @param next the step that followed it; null if that is unknown
-     * @param isDecision whether {@code next} was one of several possible steps
      * @param isInLoop whether the step could succeed more than once
+     * @param wasConditionFalse whether it was passed without running
      */
     @Wire("Workflow.Visit")
-    public record Visit(String step, @Nullable String next, boolean isDecision, boolean isInLoop) {}
+    public record Visit(String step, @Nullable String next, Exit exit, boolean isInLoop, boolean wasConditionFalse) {
+        boolean isChosen() {
+            return exit == Exit.DECISION || exit == Exit.FAILURE;
+        }
+    }
+
+    /** The kind of edge by which a step is left. */
+    @Wire("Workflow.Exit")
+    public enum Exit {
+        /** It leads to the step that is declared next. */
+        IN_ORDER,
+        JUMP,
+        /** It is one of several that follow a success. */
+        DECISION,
+        FAILURE
+    }
 }

@@ -158,8 +158,9 @@ public final class Saga {
         return isOutcomeUnknown || route.isWaiting() || (awaited == AwaitedInput.CALL && !shouldRunStepFunction);
     }
 
-    public void onWaitStarted() {
-        route.onWaitStarted();
+    /** Sets whether the current step has begun to wait for a signal. */
+    public void setWaiting(boolean waits) {
+        route.setWaiting(waits);
     }
 
     public SagaHistory history() {
@@ -286,9 +287,7 @@ public final class Saga {
     /** Leaves a skipped step that has had no effect. It does not count as completed, so it is never compensated. */
     public void onSkippedWithoutEffect(long nowMillis) {
         stepsWithPendingResult.remove(step);
-        if (graph.isRepeatable(step)) {
-            flow = flow.withNextPass(step); // A service may have seen the key of this pass.
-        }
+        abandonPass();
         leaveStep(null, nowMillis);
     }
 
@@ -296,7 +295,9 @@ public final class Saga {
     public void onConditionFalse(long nowMillis) {
         addHistoryEntry("skipped, because its condition is false", nowMillis);
         stepsWithPendingResult.remove(step);
-        leaveStep(graph.successorOf(step), nowMillis);
+        abandonPass();
+        route.onStepPassed(step, graph.successorOf(step), true);
+        enterNextStep(nowMillis);
     }
 
     /** Leaves a {@code choose} step for the step that its function has returned. */
@@ -533,7 +534,7 @@ public final class Saga {
         flow = flow.withDetour(null).withNextPass(step);
         history = history.withFailure(null);
         phase = SagaPhase.RUNNING;
-        route.onDetour(detour);
+        route.onDetour(step, detour);
         enterNextStep(nowMillis);
     }
 
@@ -616,12 +617,23 @@ public final class Saga {
         return stepTurn != turn || phase == SagaPhase.DONE || phase == SagaPhase.UNDONE;
     }
 
+    /** Gives the next round of a loop its own key, if a service may have seen that of this one. */
+    private void abandonPass() {
+        if (failures > 0 && graph.isRepeatable(step)) {
+            flow = flow.withNextPass(step);
+        }
+    }
+
     private void leaveStep(@Nullable String chosen, long nowMillis) {
-        route.onStepPassed(step, chosen);
+        route.onStepPassed(step, chosen, false);
         enterNextStep(nowMillis);
     }
 
     private void enterNextStep(long nowMillis) {
+        if (!abortReason.isEmpty() && route.mustActAfter(step)) {
+            compensatePreviousStep(nowMillis);
+            return;
+        }
         Route advanced = route.copy();
         NextStep found = abortReason.isEmpty() ? advanced.advance(step) : advanced.advanceToAction(step, lookahead);
         String next = found.step();

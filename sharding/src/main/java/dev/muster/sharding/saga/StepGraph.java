@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The steps of a workflow in one release, in the order of their declaration, and the edges between them. Immutable. */
@@ -22,7 +23,15 @@ public final class StepGraph {
     private final Map<String, Integer> indexes = new HashMap<>();
     private final boolean isSequence;
 
+    /** The choices and the steps with a condition, which a workflow may pass without acting. */
+    private final Set<String> optionalSteps;
+
     public StepGraph(List<StepPolicy> policies) {
+        this(policies, Set.of());
+    }
+
+    public StepGraph(List<StepPolicy> policies, Set<String> optionalSteps) {
+        this.optionalSteps = optionalSteps;
         this.policies = List.copyOf(policies);
         this.isSequence = policies.stream().allMatch(policy -> policy.edges().equals(StepEdges.NONE));
         policies.forEach(policy -> indexes.put(policy.name(), indexes.size()));
@@ -62,6 +71,10 @@ public final class StepGraph {
         return !isSequence && targetsAfterSuccess(step).stream().distinct().count() > 1;
     }
 
+    boolean isJump(String step) {
+        return !successorOf(step).equals(declaredAfter(step));
+    }
+
     /** Returns whether a step is part of a loop, so that it can succeed more than once in one run. */
     public boolean isRepeatable(String step) {
         return !isSequence
@@ -95,9 +108,34 @@ public final class StepGraph {
         return search(forwardTargets(step), this::forwardTargets);
     }
 
-    /** Returns the steps at which a workflow can arrive after a step has succeeded, and before it runs again. */
-    public Set<String> stepsAfterSuccess(String step) {
-        return search(targetsAfterSuccess(step), other -> other.equals(step) ? List.of() : allTargets(other));
+    /** Returns a step and the steps that lead to it without closing a loop. */
+    Set<String> stepsBefore(String step) {
+        return search(
+                List.of(step),
+                to -> sourcesOf(to).stream()
+                        .filter(from -> !closesLoop(from, to))
+                        .toList());
+    }
+
+    /** Returns a step and all steps that successes lead to from it, nearest first. */
+    public List<String> successPathFrom(String step) {
+        return List.copyOf(search(List.of(step), this::targetsAfterSuccess));
+    }
+
+    /** Returns whether the end can follow a step without another action, given the steps that are passed over. */
+    boolean canEndAfter(String step, Predicate<String> isPassedOver) {
+        return search(
+                        List.of(step),
+                        from -> targetsAfterSuccess(from).stream()
+                                .filter(isPassedOver.or(optionalSteps::contains))
+                                .toList())
+                .stream()
+                .anyMatch(last -> targetsAfterSuccess(last).contains(END));
+    }
+
+    /** Returns whether a failure transition of a step can lead back to it. */
+    public boolean isRetried(String step) {
+        return search(targetsAfterFailure(step), this::allTargets).contains(step);
     }
 
     private Set<String> search(List<String> start, Function<String, List<String>> edges) {
@@ -136,10 +174,15 @@ public final class StepGraph {
         return targets;
     }
 
-    /** Returns the targets of all edges that leave a step of this release. */
+    List<String> targetsAfterFailure(String step) {
+        StepPolicy policy = find(step);
+        return policy == null ? List.of() : List.copyOf(policy.edges().detours().values());
+    }
+
+    /** Returns the targets of all edges that leave a step. */
     public List<String> allTargets(String step) {
         List<String> targets = targetsAfterSuccess(step);
-        targets.addAll(policies.get(indexOf(step)).edges().detours().values());
+        targets.addAll(targetsAfterFailure(step));
         return targets;
     }
 

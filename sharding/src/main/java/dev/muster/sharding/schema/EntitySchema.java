@@ -266,11 +266,6 @@ public final class EntitySchema {
         return records.containsKey("Workflow.Flow");
     }
 
-    /** Returns whether the release can continue a workflow that is between two steps. */
-    public boolean supportsWorkflowDecisions() {
-        return records.containsKey("Workflow.Decisions");
-    }
-
     public boolean isWorkflow() {
         return requests.containsKey("Workflow.Start");
     }

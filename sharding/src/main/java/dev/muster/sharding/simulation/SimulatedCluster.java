@@ -4,7 +4,6 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.entity.OverdueWork;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.routing.EnvelopeSerializer;
 import java.time.Duration;
@@ -116,10 +115,6 @@ public final class SimulatedCluster implements AutoCloseable {
 
     public SimulatedStore store() {
         return store;
-    }
-
-    public OverdueWork overdueWork() {
-        return OverdueWork.of(actorSystem());
     }
 
     /** Returns the node through which the test reaches the entities of the current release. */

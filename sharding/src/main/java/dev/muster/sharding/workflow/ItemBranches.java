@@ -5,6 +5,7 @@ import dev.muster.sharding.ForEachStep;
 import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.WorkflowGraph;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -97,6 +98,11 @@ public final class ItemBranches<P, I, R> implements Branches<P> {
             branch.setCompensation((plan, context) -> undo.apply(plan, findItem(plan, key), context));
         }
         return branch;
+    }
+
+    /** Returns whether two plans have equal items. Runs user code. */
+    boolean hasSameItems(P first, P second) {
+        return new HashSet<I>(items.apply(first)).equals(new HashSet<I>(items.apply(second)));
     }
 
     private I findItem(P plan, String key) {

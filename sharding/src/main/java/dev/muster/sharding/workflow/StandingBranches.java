@@ -2,65 +2,57 @@ package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.saga.Decisions;
 import dev.muster.sharding.saga.StepGraph;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The branches whose effect stands although their step has failed, because they have no compensation. If a failure
- * transition leads back to the step, they are left out.
+ * transition leads back to the step, they are left out. That ends when the step succeeds, or when a loop gives up on
+ * the round by continuing as after a success.
  *
- * <p>In a loop, that must hold only for another try, and not for the next round. The round is over when the step
- * succeeds, or when the workflow rejoins the path that follows a success: at a step ahead, or at one that waits.
+ * <p>Unless the application has declared {@code repeatOnRetry}, it also ends if the way back may have made a branch
+ * into other work, as when an order is amended. Existing programs depend on such a branch running again.
  */
 final class StandingBranches<P> {
-    /** Stands for a call, and for a function that has failed. */
-    private static final String UNKNOWN_RECEIVER = "";
-
     private final WorkflowContext<P> context;
-    private final Supplier<P> plan;
-    private final SortedMap<String, SortedMap<String, String>> receiversByStep = new TreeMap<>();
+    private final SortedMap<String, SortedMap<String, Boolean>> byStep = new TreeMap<>();
 
-    StandingBranches(WorkflowContext<P> context, Supplier<P> plan, Decisions stored) {
+    StandingBranches(WorkflowContext<P> context, Decisions stored) {
         this.context = context;
-        this.plan = plan;
-        stored.standingBranches().forEach((step, receivers) -> receiversByStep.put(step, new TreeMap<>(receivers)));
+        stored.standingBranches().forEach((step, branches) -> byStep.put(step, new TreeMap<>(branches)));
     }
 
-    SortedMap<String, SortedMap<String, String>> toStored() {
-        SortedMap<String, SortedMap<String, String>> stored = new TreeMap<>(receiversByStep);
+    SortedMap<String, SortedMap<String, Boolean>> toStored() {
+        SortedMap<String, SortedMap<String, Boolean>> stored = new TreeMap<>(byStep);
         stored.values().removeIf(Map::isEmpty);
         return stored;
     }
 
-    /** Records a completed branch, unless it is compensated or has no effect outside the workflow. */
+    void onCompletedWithoutEffect(String step, String key) {
+        branchesOf(step).put(key, false);
+    }
+
+    /** Records a completed branch, unless it is compensated or has had no effect. */
     void record(String step, String key) {
-        String receiver = context.definition().findBranch(step, key).hasCompensation() ? null : findReceiver(step, key);
-        receiversByStep.computeIfAbsent(step, any -> new TreeMap<>()).compute(key, (any, earlier) -> receiver);
+        if (context.definition().findBranch(step, key).hasCompensation()) {
+            branchesOf(step).remove(key);
+        } else {
+            branchesOf(step).putIfAbsent(key, true);
+        }
     }
 
     void clear(String step) {
-        receiversByStep.remove(step);
+        byStep.remove(step);
     }
 
-    /** Returns the branches that have to run. A request to another entity is another effect. */
+    /** Returns the branches that have to run. */
     List<String> retainOutstanding(String step, List<String> keys) {
-        SortedMap<String, String> standing = receiversByStep.get(step);
-        if (standing == null) {
-            return keys;
-        }
-        standing.keySet().retainAll(new HashSet<>(keys));
-        standing.entrySet().removeIf(branch -> {
-            String receiver = findReceiver(step, branch.getKey());
-            return receiver != null
-                    && !receiver.isEmpty()
-                    && !branch.getValue().isEmpty()
-                    && !receiver.equals(branch.getValue());
-        });
+        SortedMap<String, Boolean> standing = branchesOf(step);
+        standing.entrySet()
+                .removeIf(branch -> !branch.getValue() || Boolean.TRUE.equals(declaredRepeat(step, branch.getKey())));
         return keys.stream().filter(key -> !standing.containsKey(key)).toList();
     }
 
@@ -68,21 +60,62 @@ final class StandingBranches<P> {
     void onStepReached(String reached, StepAction action) {
         StepGraph graph = context.definition().graph();
         boolean waits = action instanceof StepAction.Pause || action instanceof StepAction.AwaitSignal;
-        receiversByStep
-                .keySet()
-                .removeIf(step -> !step.equals(reached)
-                        && graph.isRepeatable(step)
-                        && (graph.targetsAfterSuccess(step).contains(reached)
-                                || (waits ? graph.stepsAfterSuccess(step) : graph.stepsAhead(step)).contains(reached)));
+        byStep.forEach((step, branches) -> {
+            if (step.equals(reached) || !graph.isRepeatable(step)) {
+                return;
+            }
+            if (graph.targetsAfterSuccess(step).contains(reached)
+                    || graph.stepsAhead(step).contains(reached)) {
+                branches.clear();
+            } else if (waits && graph.successPathFrom(step).contains(reached)) {
+                branches.keySet().removeIf(key -> declaredRepeat(step, key) == null);
+            }
+        });
     }
 
-    /** Returns null for a branch that pauses or does nothing. */
-    private @Nullable String findReceiver(String step, String key) {
+    /**
+     * Forgets the branches whose request another step may have changed. The body of a call is not visible, so it counts
+     * as unchanged only for the same items after a change without outside input, such as counting the tries.
+     */
+    void onPlanChanged(String changingStep, P before, P after, boolean hasOutsideInput) {
+        byStep.forEach((step, branches) -> {
+            if (!step.equals(changingStep) && !branches.isEmpty()) {
+                boolean keepsCalls = !hasOutsideInput && hasSameItems(step, before, after);
+                branches.keySet()
+                        .removeIf(key -> declaredRepeat(step, key) == null
+                                && !isSameRequest(step, key, before, after, keepsCalls));
+            }
+        });
+    }
+
+    private boolean isSameRequest(String step, String key, P before, P after, boolean keepsCalls) {
         StepDefinition<P, ?> branch = context.definition().findBranch(step, key);
-        StepAction action = context.invoker().run(branch, () -> branch.runStepFunction(plan.get(), false));
-        if (action instanceof StepAction.Ask ask) {
-            return ask.to().type() + "|" + ask.to().id();
+        try {
+            StepAction action = branch.runStepFunction(before, false);
+            return action instanceof StepAction.Ask ? action.equals(branch.runStepFunction(after, false)) : keepsCalls;
+        } catch (Throwable thrown) { // User code may throw anything, and the item may have left the plan.
+            return keepsCalls;
         }
-        return action instanceof StepAction.Pause || action instanceof StepAction.Nothing ? null : UNKNOWN_RECEIVER;
+    }
+
+    private boolean hasSameItems(String step, P before, P after) {
+        StepDefinition<P, ?> definition = context.definition().find(step);
+        try {
+            return definition == null
+                    || (definition.branches() instanceof ItemBranches<P, ?, ?> items
+                            && items.hasSameItems(before, after));
+        } catch (Throwable thrown) { // The step reports this failure when it runs.
+            return true;
+        }
+    }
+
+    private @Nullable Boolean declaredRepeat(String step, String key) {
+        StepDefinition<P, ?> definition = context.definition().find(step);
+        Boolean own = context.definition().findBranch(step, key).repeatsOnRetry();
+        return own != null || definition == null ? own : definition.repeatsOnRetry();
+    }
+
+    private SortedMap<String, Boolean> branchesOf(String step) {
+        return byStep.computeIfAbsent(step, any -> new TreeMap<>());
     }
 }

@@ -41,6 +41,7 @@ public final class StepDefinition<P, R> {
     private Duration firstBackoff = DEFAULT_BACKOFF;
     private List<Class<? extends Throwable>> noEffectTypes = List.of();
     private boolean canUndoUnknownOutcome;
+    private @Nullable Boolean repeatsOnRetry;
     private @Nullable Duration timeout;
     private @Nullable String next;
     private List<String> choices = List.of();
@@ -104,6 +105,16 @@ public final class StepDefinition<P, R> {
 
     public void allowUndoOfUnknownOutcome() {
         canUndoUnknownOutcome = true;
+    }
+
+    public void setRepeatsOnRetry(boolean repeats) {
+        repeatsOnRetry = repeats;
+    }
+
+    /** Returns null if the application has not declared it. */
+    @Nullable
+    Boolean repeatsOnRetry() {
+        return repeatsOnRetry;
     }
 
     public void setTimeout(Duration timeout) {
@@ -189,7 +200,7 @@ public final class StepDefinition<P, R> {
 
     /** If a choice or a signal always selects the target, the step that is declared next is not a successor. */
     private boolean lacksOwnSuccessor() {
-        return !choices.isEmpty() && condition == null && choices.size() >= signals.size();
+        return next == null && !choices.isEmpty() && condition == null && choices.size() >= signals.size();
     }
 
     StepPolicy toPolicy() {

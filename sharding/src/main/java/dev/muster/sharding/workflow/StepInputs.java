@@ -105,8 +105,7 @@ public final class StepInputs<P> {
         if (stepTurn != progress.turn() || progress.phase() != SagaPhase.RUNNING) {
             return new Effect.Done();
         }
-        Duration delay =
-                WorkflowReminders.delayOfDeadline(main, context.behavior().now().toEpochMilli());
+        Duration delay = WorkflowReminders.delayOfDeadline(main, context.nowMillis());
         if (delay != null) {
             return transition
                     .toWrite()

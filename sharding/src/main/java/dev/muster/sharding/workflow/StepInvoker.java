@@ -12,7 +12,7 @@ import dev.muster.sharding.saga.WorkflowState;
 import dev.muster.sharding.workflow.StepAction.StepFunctionFailed;
 import java.util.Arrays;
 import java.util.Objects;
-import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,10 +57,10 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
      * that in place and then fail or run again.
      *
      * @param checkChange receives the new plan and the encoding of the old one if they differ, and throws if the change
-     *     cannot be stored
+     *     cannot be stored. It returns false if the change has to wait for the calls of other branches
      */
     <P> KeepResult<P> applyResultToPlan(
-            StepDefinition<P, ?> step, P plan, @Nullable Object result, BiConsumer<P, byte[]> checkChange) {
+            StepDefinition<P, ?> step, P plan, @Nullable Object result, BiPredicate<P, byte[]> checkChange) {
         if (!step.hasKeepFunction()) {
             return new KeepResult<>(plan, null, false);
         }
@@ -77,8 +77,13 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
             if (Arrays.equals(encoded, encodePlan(newPlan))) {
                 return new KeepResult<>(plan, null, false);
             }
-            checkChange.accept(newPlan, encoded);
-            return new KeepResult<>(newPlan, null, false);
+            return checkChange.test(newPlan, encoded)
+                    ? new KeepResult<>(newPlan, null, false)
+                    : new KeepResult<>(
+                            plan,
+                            "the plan is too large to store the result of [" + step.name()
+                                    + "] before the calls of the other branches have ended",
+                            false);
         } catch (Throwable thrown) { // The plan's constructor and accessors are user code too.
             return new KeepResult<>(
                     plan, "the result of [" + step.name() + "] cannot be stored: " + describeFailure(thrown), true);

@@ -2,6 +2,7 @@ package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.UndoContext;
+import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.saga.AwaitedInput;
@@ -66,7 +67,7 @@ final class Transition<P> {
         this.before = before;
         this.main = new MainRun<>(context, before);
         this.plan = before.currentPlan();
-        this.standingBranches = new StandingBranches<>(context, this::plan, before.currentDecisions());
+        this.standingBranches = new StandingBranches<>(context, before.currentDecisions());
         this.pinnedPlans = new PinnedPlans(before.currentDecisions().pinnedPlans());
         main.saga().setLookahead(this::lookAhead);
         FanOutState stored = before.activeFanOut();
@@ -167,20 +168,38 @@ final class Transition<P> {
                     false);
         }
         KeepResult<P> kept = context.invoker().applyResultToPlan(step, plan(), result, (newPlan, oldPlan) -> {
-            PinnedPlans pinned = pinForOtherCalls(run, oldPlan);
-            context.invoker().requireStorable(before.withPlan(newPlan).withSaga(main.saga(), decisions(pinned)));
-            pinnedPlans = pinned;
+            // If the plan is too large, calls that have a result give up theirs, or two of them would block each other.
+            boolean fits = tryPinning(newPlan, pinForOtherCalls(run, oldPlan, true))
+                    || tryPinning(newPlan, pinForOtherCalls(run, oldPlan, false));
+            if (fits) {
+                standingBranches.onPlanChanged(main.progress().step(), plan(), newPlan, result != null);
+            }
+            return fits;
         });
         plan = kept.plan();
         return kept;
     }
 
-    private PinnedPlans pinForOtherCalls(StepRun<P> finishing, byte[] oldPlan) {
+    /** Returns false if the new plan can be stored only without the pinned ones, and throws if it cannot at all. */
+    private boolean tryPinning(P newPlan, PinnedPlans pinned) {
+        try {
+            context.invoker().requireStorable(before.withPlan(newPlan).withSaga(main.saga(), decisions(pinned)));
+            pinnedPlans = pinned;
+            return true;
+        } catch (UnserializableMessage unstorable) {
+            context.invoker()
+                    .requireStorable(
+                            before.withPlan(newPlan).withSaga(main.saga(), decisions(new PinnedPlans(List.of()))));
+            return false;
+        }
+    }
+
+    private PinnedPlans pinForOtherCalls(StepRun<P> finishing, byte[] oldPlan, boolean includesAnswered) {
         Set<String> needed = new HashSet<>();
         List<String> unpinned = new ArrayList<>();
         for (BranchRun<P> branch : activeBranches()) {
-            // A call whose result is too large to store gives up its plan, or two such calls would block each other.
-            if (!branch.equals(finishing) && branch.progress().awaited() != AwaitedInput.NONE) {
+            if (!branch.equals(finishing)
+                    && (includesAnswered || !branch.progress().hasUnstoredResult())) {
                 needed.add(branch.tag());
                 if (!pinnedPlans.contains(branch.tag()) && hasAttemptedCall(branch)) {
                     unpinned.add(branch.tag());
@@ -193,6 +212,7 @@ final class Transition<P> {
     private boolean hasAttemptedCall(BranchRun<P> branch) {
         SagaProgress progress = branch.progress();
         return progress.awaited() == AwaitedInput.CALL
+                || (progress.awaited() == AwaitedInput.NONE && progress.hasUnstoredResult())
                 || (progress.awaited() == AwaitedInput.RETRY
                         && (progress.isUnclear() || evaluate(branch) instanceof StepAction.Call));
     }
@@ -210,7 +230,23 @@ final class Transition<P> {
         List<PinnedPlan> plans = pinned.retain(otherFailures.keySet()).versions();
         otherFailures.values().removeIf(count -> count == 0);
         return new Decisions(
-                main.progress().turn(), main.saga().route(), otherFailures, plans, standingBranches.toStored());
+                main.progress().turn(),
+                main.saga().route(),
+                otherFailures,
+                plans,
+                standingBranches.toStored(),
+                compensatedFailure());
+    }
+
+    /** An undo replaces the failure of a detour, but a compensation that has begun must keep its body. */
+    private SagaHistory.@Nullable Failure compensatedFailure() {
+        if (main.saga().canContinue()
+                || !main.progress().step().equals(main.previous().step())) {
+            return null;
+        }
+        return before.flowOrEmpty().detour() != null && before.isCompensating()
+                ? before.historyOrEmpty().failure()
+                : before.currentDecisions().compensatedFailure();
     }
 
     private NextStep lookAhead(String name) {
@@ -232,6 +268,11 @@ final class Transition<P> {
     void completeWithoutResult(StepRun<P> run) {
         String failure = keep(run, null).failure();
         if (failure == null) {
+            if (run instanceof BranchRun<P> branch
+                    && run.progress().phase() == SagaPhase.RUNNING
+                    && !run.progress().isUnclear()) {
+                standingBranches.onCompletedWithoutEffect(main.progress().step(), branch.key());
+            }
             run.saga().onStepSucceeded(run.progress().turn(), context.nowMillis());
         } else {
             run.saga().onUserCodeFailed(failure);
@@ -355,13 +396,16 @@ final class Transition<P> {
     void runStepFunction(StepRun<P> run) {
         Saga saga = run.saga();
         SagaProgress progress = run.progress();
+        if (!Objects.requireNonNull(run.definition()).waitsForSignal()) {
+            saga.setWaiting(false); // A release may have replaced the wait.
+        }
         StepAction action = evaluate(run);
         run.setAction(action);
         if (run.equals(main) && progress.phase() == SagaPhase.RUNNING) {
             standingBranches.onStepReached(progress.step(), action);
         }
         if (action instanceof StepAction.AwaitSignal) {
-            saga.onWaitStarted();
+            saga.setWaiting(true);
         }
         long nowMillis = context.nowMillis();
         if (action instanceof StepAction.Nothing) {
@@ -406,7 +450,12 @@ final class Transition<P> {
         if (run instanceof BranchRun<P> branch && branch.isCompensatedByChild()) {
             return new StepAction.UndoChild();
         }
-        SagaHistory.Failure failure = main.saga().failure();
+        if (!step.hasCompensation() && main.saga().canContinue()) {
+            throw new IllegalStateException("this release has no undo for [" + step.name()
+                    + "], which has to be compensated before its failure transition is taken");
+        }
+        SagaHistory.Failure failure =
+                Objects.requireNonNullElse(compensatedFailure(), main.saga().failure());
         StepAction action = step.runCompensationFunction(
                 planFor(run),
                 new UndoContext(

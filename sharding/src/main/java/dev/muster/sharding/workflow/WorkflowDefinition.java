@@ -1,6 +1,8 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UndoContext.Cause;
+import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowGraph.Edge;
 import dev.muster.sharding.WorkflowGraph.Kind;
@@ -17,10 +19,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /** Everything that a workflow's constructor declares. */
 public final class WorkflowDefinition<P> {
+    private static final Logger LOG = OneLineLogger.of(Workflow.class);
+
     private final Class<?> workflowClass;
     private final Map<String, StepDefinition<P, ?>> steps = new LinkedHashMap<>();
     private final List<StepDefinition<P, ?>> unusedBranches = new ArrayList<>();
@@ -106,7 +112,11 @@ public final class WorkflowDefinition<P> {
     StepGraph graph() {
         if (graph == null) {
             graph = new StepGraph(
-                    steps.values().stream().map(StepDefinition::toPolicy).toList());
+                    steps.values().stream().map(StepDefinition::toPolicy).toList(),
+                    steps.values().stream()
+                            .filter(step -> step.isConditional() || step.kind() == Kind.CHOICE)
+                            .map(StepDefinition::name)
+                            .collect(Collectors.toSet()));
         }
         return graph;
     }
@@ -142,6 +152,10 @@ public final class WorkflowDefinition<P> {
                     step.kind() != Kind.PARALLEL || !step.hasActionOptions(),
                     step::name,
                     "is parallel, so keep(...), undo(...) and the options for calls belong on its branches");
+            require(
+                    step.repeatsOnRetry() == null || step.branches() != null,
+                    step::name,
+                    "has no branches, so repeatOnRetry(...) has no meaning for it");
             validateUndoOptions(step);
             Branches<P> branches = step.branches();
             for (StepDefinition<P, ?> branch :
@@ -152,6 +166,26 @@ public final class WorkflowDefinition<P> {
                         "is a branch, so within(...), next(...) and other transitions belong on the step ["
                                 + step.name() + "]");
                 validateUndoOptions(branch);
+            }
+        }
+    }
+
+    /** Warns about each step for which Muster would have to infer whether another try repeats its branches. */
+    public void warnAboutUndeclaredRetries() {
+        for (StepDefinition<P, ?> step : steps.values()) {
+            Branches<P> branches = step.branches();
+            if (branches != null
+                    && step.repeatsOnRetry() == null
+                    && graph().isRetried(step.name())
+                    && (branches.declared().isEmpty()
+                            ? !branches.hasCompensation()
+                            : branches.declared().stream()
+                                    .anyMatch(
+                                            branch -> !branch.hasCompensation() && branch.repeatsOnRetry() == null))) {
+                LOG.warn(
+                        "A failure transition leads back to the step [{}] of {}, which has branches or items without undo(...). Declare repeatOnRetry(false) if those that have succeeded must not run again, or repeatOnRetry(true) if they must",
+                        step.name(),
+                        workflowClass.getSimpleName());
             }
         }
     }

@@ -13,6 +13,8 @@ import dev.muster.sharding.workflow.StepAction.Call;
 import dev.muster.sharding.workflow.StepAction.Pause;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +37,7 @@ public final class WorkflowReminders<P> {
      */
     private static final long MIN_STUCK_RENEWAL_MILLIS = 60_000;
 
-    /** The minimum interval at which a deadline that is not declared is checked again, in case of a rollback. */
+    /** The minimum interval at which a dropped or extended deadline is checked again, in case of a rollback. */
     private static final long MIN_DEADLINE_RECHECK_MILLIS = 60_000;
 
     private static final String WAKEUP_REMINDER = "workflow: next";
@@ -122,12 +124,13 @@ public final class WorkflowReminders<P> {
         StepDefinition<?, ?> step = run.definition();
         Duration timeout = step == null ? null : step.timeout();
         long waitedMillis = nowMillis - run.progress().sinceMillis();
+        Duration recheck = Duration.ofMillis(Math.max(MIN_DEADLINE_RECHECK_MILLIS, waitedMillis / 4));
         if (timeout == null) {
-            return Duration.ofMillis(Math.max(MIN_DEADLINE_RECHECK_MILLIS, waitedMillis / 4));
+            return recheck;
         }
         Duration left = timeout.minusMillis(Math.max(0, waitedMillis));
-        // The wait is negative only if the workflow overrides now().
-        return waitedMillis < 0 || left.compareTo(Duration.ZERO) <= 0 ? null : left;
+        // No time has passed only if the workflow overrides now() with a fixed clock.
+        return waitedMillis <= 0 || left.compareTo(Duration.ZERO) <= 0 ? null : Collections.min(List.of(left, recheck));
     }
 
     private void updateDeadline() {

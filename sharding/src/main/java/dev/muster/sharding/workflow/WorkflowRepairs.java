@@ -126,6 +126,9 @@ public final class WorkflowRepairs<P> {
         if (!progress.isBetweenSteps() && (progress.phase() != SagaPhase.RUNNING || !saga.canContinue())) {
             return "it is being undone, so no step can follow";
         }
+        if (transition.hasActiveBranches() && saga.isFailing()) {
+            return "the step has failed, and takes its failure transition once its branches are resolved";
+        }
         if (target.equals(StepGraph.END)) {
             return null;
         }
@@ -153,12 +156,16 @@ public final class WorkflowRepairs<P> {
     /** A step has not run if its function fails, or if all attempts at its call are known to have had no effect. */
     private boolean mayHaveRun(StepRun<P> run) {
         SagaProgress current = run.progress();
+        StepDefinition<P, ?> step = run.definition();
+        if (current.awaited() == AwaitedInput.VALUE && step != null) {
+            return step.waitsForSignal();
+        }
         if (current.phase() != SagaPhase.RUNNING
                 || current.awaited() != AwaitedInput.RETRY
                 || run.saga().isPastCondition()) {
             return true;
         }
-        StepAction action = run.definition() == null ? null : transition.evaluate(run);
+        StepAction action = step == null ? null : transition.evaluate(run);
         return action instanceof StepAction.Nothing || action instanceof StepAction.Pause; // Only keep has failed.
     }
 

@@ -47,7 +47,8 @@ public enum Change {
             case REMOVE -> steps.size() > 1 && step.isWork();
             case RETIRE -> step.isWork();
             case REDIRECT -> !step.isInLoop && (step.isWork() || step.shape == Shape.CHOICE);
-            case RETIRE_LOOP -> step.shape == Shape.LOOP_END || step.isRetriedByDetour;
+            case RETIRE_LOOP ->
+                (step.shape == Shape.LOOP_END && steps.get(index - 1).shape != Shape.COUNTER) || step.isRetriedByDetour;
             case DROP_DEADLINE, EXTEND_DEADLINE -> step.deadline != null;
             case REPLACE_WAIT -> !step.signals.isEmpty();
             case RENAME_BRANCH -> step.shape == Shape.PARALLEL;

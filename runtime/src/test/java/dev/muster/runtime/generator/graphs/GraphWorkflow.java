@@ -147,7 +147,8 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
             }
             branches.add(addOptions(step, task, branch));
         }
-        return parallel(step.name, (WorkflowStep<Plan, ?>[]) branches.toArray(new WorkflowStep<?, ?>[0]));
+        return parallel(step.name, (WorkflowStep<Plan, ?>[]) branches.toArray(new WorkflowStep<?, ?>[0]))
+                .repeatOnRetry(false);
     }
 
     @SuppressWarnings("unchecked") // The array holds only signals of this workflow.
@@ -164,6 +165,10 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
     private void declareForEach(Step step, Task task) {
         ForEachStep<Plan, String, Object> declared =
                 forEach(step.name, plan -> step.items, item -> item, (plan, item) -> perform(plan, step, task, item));
+        // The request of an ask names its pass, so it would count as other work.
+        if (task.kind() != Kind.CALL || step.isInLoop) {
+            declared.repeatOnRetry(false);
+        }
         declared.concurrency(step.concurrency).retry(task.attempts(), FIRST_BACKOFF);
         if (task.keepsResult()) {
             declared.keep((plan, item, result) -> keepResult(plan, step, task, item, result));
@@ -247,7 +252,7 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
         ledger.throwIfPlanned(step, "undo " + operation.id);
         return task.undoKind() == Kind.ASK
                 ? askReceiver(operation, context.originalKey())
-                : call(key -> service.compensate(operation, context.originalKey(), key, bodyOf(plan)));
+                : call(key -> service.compensate(operation, context.originalKey(), key, bodyOf(plan) + context));
     }
 
     /** Returns a request body that depends on everything that other steps and branches have kept. */

@@ -128,6 +128,22 @@ final class GraphWorkload {
         }
     }
 
+    /** Most changes matter only to a run that is at the changed step, or at the one after it. */
+    private void switchAtChangedStep() {
+        int offset = dice.between(0, 1);
+        for (int millis = 2; millis < 4000; millis += 1 + millis / 5) {
+            app.advance(Duration.ofMillis(millis));
+            if (unfinishedRuns().stream()
+                    .anyMatch(run -> run.progress().step().equals("s" + (run.graph.changedIndex() + offset)))) {
+                switchRelease();
+                return;
+            }
+            if (dice.chance(0.2)) {
+                unfinishedRuns().forEach(this::signalCurrentStep);
+            }
+        }
+    }
+
     private void switchRelease() {
         Release next = releases.running().get().other();
         ledger.countIf(next == Release.FIRST, GraphPath.ROLLED_BACK);
@@ -180,6 +196,9 @@ final class GraphWorkload {
             signalAnyStep(0, "a", null);
         }
         start("a");
+        if (dice.chance(0.5)) {
+            switchAtChangedStep();
+        }
         double operatorRate = dice.pick(List.of(0.0, 0.15, 0.5));
         int count = dice.between(3, 14);
         int releaseAt = dice.between(0, count / 2);
@@ -331,7 +350,7 @@ final class GraphWorkload {
         app.advance(Duration.ofSeconds(40));
         for (long pauseMillis = 500;
                 !unfinishedRuns().stream().allMatch(condition);
-                pauseMillis = Math.min(pauseMillis * 5 / 4, 600_000)) {
+                pauseMillis = Math.min(pauseMillis * 5 / 4, 60_000)) {
             if (app.now().isAfter(deadline)) {
                 throw new AssertionError("Every run must finish or become stuck: " + unfinishedRuns());
             }

@@ -13,6 +13,7 @@ import dev.muster.sharding.entity.OverdueWork;
 import dev.muster.sharding.entity.RepairCommand;
 import dev.muster.sharding.simulation.SimulatedCluster;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -76,10 +77,14 @@ record Operator(ApplicationKit app, SimulatedCluster cluster, Ledger ledger, Dic
 
     /** Tries to discard each overdue message and reminder of a workflow, none of which it can do without. */
     void discardOverdueWork() {
-        OverdueWork overdue = cluster.overdueWork();
-        overdue.list(Duration.ZERO, app.now().toEpochMilli()).forEach(item -> {
-            overdue.submit(item.entity(), item.key(), RepairCommand.Action.REMOVE, true);
-            ledger.count(GraphPath.OPERATOR_TRIED_TO_DISCARD);
+        cluster.runningNodes().forEach(node -> {
+            OverdueWork overdue = node.overdueWork();
+            overdue.list(Duration.ZERO, app.now().toEpochMilli()).stream()
+                    .sorted(Comparator.comparing(item -> item.entity() + item.key()))
+                    .forEach(item -> {
+                        overdue.submit(item.entity(), item.key(), RepairCommand.Action.REMOVE, true);
+                        ledger.count(GraphPath.OPERATOR_TRIED_TO_DISCARD);
+                    });
         });
     }
 
