@@ -20,9 +20,9 @@ import java.util.function.Function;
  * }
  * }</pre>
  *
- * <p>The state must be a record, an enum, a sealed interface of these, or a plain JDK value, and it should be
- * immutable. The reply of {@link Persisted#thenReply} or {@link Persisted#thenDone} is sent after the write has
- * committed, so an acknowledged change survives passivation, a move to another node and a crash.
+ * <p>The state must be a record, an enum, a sealed interface of these, or a plain JDK value. A handler may change it
+ * in place before it saves it. The reply of {@link Persisted#thenReply} or {@link Persisted#thenDone} is sent after the
+ * write has committed, so an acknowledged change survives passivation, a move to another node and a crash.
  *
  * @param <E> the subclass itself
  * @param <S> the type of the state

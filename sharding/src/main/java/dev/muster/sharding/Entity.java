@@ -302,8 +302,8 @@ public abstract class Entity<E extends Entity<E>> {
      *
      * <p>An entity with a pending pipe is neither passivated as idle nor evicted, and one with 1000 pending pipes
      * rejects incoming requests with {@link Overloaded}, so give every stage a timeout. The result is lost if the
-     * entity moves or fails, or if its node stops. If the work must complete, record it in the state and restart it in
-     * {@link #onActivate}.
+     * entity moves or its node stops, and can be lost if the entity fails. If the work must complete, record it in the
+     * state and restart it in {@link #onActivate}; the earlier result is then dropped.
      *
      * @param stage the operation, such as an HTTP call or an ask to another entity
      * @param request converts the stage's value to a request; it runs on the entity's thread

@@ -29,8 +29,8 @@ import java.util.function.Function;
  * }</pre>
  *
  * <p>On activation, Muster recovers the state from the latest {@linkplain SnapshotSettings snapshot} and the events
- * after it. Events and states may consist of records, enums, sealed interfaces of these, and plain JDK values. Both
- * should be immutable.
+ * after it. Events and states may consist of records, enums, sealed interfaces of these, and plain JDK values. Events
+ * should be immutable. Only {@link #apply} may change a state in place.
  *
  * @param <E> the subclass itself
  * @param <S> the type of the state
@@ -178,8 +178,9 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
     /**
      * Computes the state that results from applying one event.
      *
-     * <p>This must be a pure function of its arguments, because it runs more than once for each event: before the
-     * write, so that an event that cannot be applied is never stored, and again during recovery.
+     * <p>The result must depend only on the arguments, because this runs more than once for each event: before the
+     * write, so that an event that cannot be applied is never stored, and again during recovery. It may change
+     * {@code state} in place, but must have no other side effects.
      *
      * @param state the state before the event
      * @param event the event to apply

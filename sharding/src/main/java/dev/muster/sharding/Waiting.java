@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * sends it the request again. One instance holds at most {@value DeferredReplyQueue#MAX_WAITING} requests; when another
  * arrives, the oldest fails with {@link Overloaded}.
  *
+ * <p>A request with an idempotency key, or an outbox message, waits only once however often it is resent, and its reply
+ * is stored before it is sent. An entity holds at most {@value DeferredReplyQueue#MAX_KEYED} of these in addition.
+ *
  * <p>This class is not thread safe. Use it only from the entity's own handlers.
  *
  * @param <R> the reply type of the requests

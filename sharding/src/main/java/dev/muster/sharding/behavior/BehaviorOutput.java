@@ -45,8 +45,8 @@ public sealed interface BehaviorOutput {
     }
 
     /**
-     * Writes the events atomically. The host must call {@link EntityBehavior#onWriteCommitted()} before it passes
-     * another input.
+     * Writes the events atomically. The host must call {@link EntityBehavior#applyPendingEvents} before the write, and
+     * {@link EntityBehavior#onWriteCommitted()} before it passes another input.
      */
     record Persist(List<Object> events) implements BehaviorOutput {
         @Override

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the requests whose replies one entity instance has deferred. Requests that are still pending when the instance
- * stops are returned to their callers, which retry them. Not thread safe: the instance owns it.
+ * Tracks the asks without a key whose replies one entity instance has deferred. Those that are still pending when the
+ * instance stops are returned to their callers, which retry them. Not thread safe: the instance owns it.
  */
 public final class DeferredReplies {
     private final EntityBehavior behavior;

@@ -1,6 +1,7 @@
 package dev.muster.sharding.behavior;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
@@ -11,10 +12,16 @@ import org.jspecify.annotations.Nullable;
  * it.
  */
 public final class DeferredReplyQueue {
-    /** The maximum number of callers in one queue. */
+    /** The maximum number of callers without a key in one queue. */
     public static final int MAX_WAITING = 1000;
 
+    /** The maximum number of keyed requests and stored messages in all queues of one entity, which enforces it. */
+    public static final int MAX_KEYED = 10_000;
+
     private final Deque<Caller> callers = new ArrayDeque<>();
+
+    /** Null until there is one. */
+    private @Nullable Deque<Caller> keyedCallers;
 
     /** A caller that is waiting for a deferred reply. */
     public interface Caller {
@@ -34,6 +41,20 @@ public final class DeferredReplyQueue {
         callers.add(caller);
     }
 
+    /** Adds a caller that other callers must not evict, because its retry would run the handler again. */
+    public void addKeyed(Caller caller) {
+        if (keyedCallers == null) {
+            keyedCallers = new ArrayDeque<>();
+        }
+        keyedCallers.add(caller);
+    }
+
+    public void removeKeyed(Caller caller) {
+        if (keyedCallers != null) {
+            keyedCallers.remove(caller);
+        }
+    }
+
     /** Sends the same reply to all waiting callers and empties the queue. */
     public void replyAll(@Nullable Object value) {
         completeAll(caller -> caller.reply(value));
@@ -45,11 +66,15 @@ public final class DeferredReplyQueue {
     }
 
     public int size() {
-        return callers.size();
+        return callers.size() + (keyedCallers == null ? 0 : keyedCallers.size());
     }
 
     private void completeAll(Consumer<Caller> action) {
-        List<Caller> waiting = List.copyOf(callers);
+        List<Caller> waiting = new ArrayList<>(callers);
+        if (keyedCallers != null) {
+            waiting.addAll(keyedCallers);
+            keyedCallers = null;
+        }
         callers.clear();
         waiting.forEach(action);
     }

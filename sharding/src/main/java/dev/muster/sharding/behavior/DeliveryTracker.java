@@ -73,13 +73,13 @@ public final class DeliveryTracker {
 
     private record KeyedMessage(OutboxMessageKey key, Class<?> request) {}
 
-    /** Signals that nothing may be written, because the reply function threw or the write exceeds a limit. */
+    /** Signals that nothing may be written, because user code threw or the write exceeds a limit. */
     public static final class WriteAbortedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         private final transient Throwable failure;
 
-        WriteAbortedException(Throwable failure) {
+        public WriteAbortedException(Throwable failure) {
             super(failure);
             this.failure = failure;
         }
@@ -128,7 +128,9 @@ public final class DeliveryTracker {
             IdempotencyKey key, RequestDelivery delivery, Object request, long nowMillis) {
         StoredReply storedReply = deliveryState == null ? null : deliveryState.findStoredReply(key);
         if (storedReply != null) {
-            delivery.replyTo().replyEncoded(answerDuplicate(storedReply, key, delivery, request));
+            EncodedReply refusal =
+                    KeyRefusal.checkReuse(protocol, storedReply.key(), storedReply.requestName(), delivery, request);
+            delivery.replyTo().replyEncoded(refusal == null ? storedReply.answer() : refusal);
         } else if (deliveryState != null && deliveryState.mayHaveEvictedReply(key)) {
             // This check precedes the next one, whose rejection would imply that the request has never run.
             delivery.replyTo()
@@ -146,17 +148,6 @@ public final class DeliveryTracker {
             return false;
         }
         return true;
-    }
-
-    /** Returns the stored reply, or a rejection if it belongs to another request. */
-    private EncodedReply answerDuplicate(
-            StoredReply stored, IdempotencyKey key, RequestDelivery delivery, Object request) {
-        boolean isSameClass = protocol.isSameRequest(stored.requestName(), request.getClass());
-        if (isSameClass && !key.hasOtherContentThan(stored.key())) {
-            return stored.answer();
-        }
-        return KeyRefusal.REUSED.toReply(delivery.label() + " has already used the idempotency key [" + key.text()
-                + "] for another request: " + stored.requestName() + (isSameClass ? " with different content" : ""));
     }
 
     /** Makes a due reminder the current input, so that the next write removes or reschedules it. */
@@ -209,12 +200,18 @@ public final class DeliveryTracker {
      *     replies
      * @param isFromCaller whether the input is an ask or a tell, which are subject to back-pressure
      * @param trace the trace context to store with new messages and reminders
+     * @param applyEvents computes the next state; it runs after those checks, because it may change the state in place
      * @throws WriteAbortedException if the reply function fails or the write exceeds a limit
      * @throws ReleaseMismatchException if a member could not read the entries
      * @throws WriteBlockedException if the outbox is full
      */
     public DeliveryRecord prepareWrite(
-            EntityBehavior behavior, Instant now, boolean supportsMessages, boolean isFromCaller, String trace) {
+            EntityBehavior behavior,
+            Instant now,
+            boolean supportsMessages,
+            boolean isFromCaller,
+            String trace,
+            Runnable applyEvents) {
         pendingChanges = DeliveryRecord.EMPTY;
         long nowMillis = now.toEpochMilli();
         List<DeliveryEntry> entries = new ArrayList<>();
@@ -235,6 +232,7 @@ public final class DeliveryTracker {
             requireReminderLimit(entries);
             requireOutboxCapacity(entries, isFromCaller, nowMillis);
         }
+        applyEvents.run();
         List<StoredReply> answered = List.of();
         if (currentInput instanceof IdempotentRequest idempotent) {
             EncodedReply answer = toStoredReply(idempotent.request(), behavior.computeReplyBeforeWrite());
@@ -253,6 +251,21 @@ public final class DeliveryTracker {
                     ? getOrCreateState().prepareWrite(entries, answered, TimeUnit.MILLISECONDS.toMicros(nowMillis))
                     : new DeliveryRecord(0, answered, List.of());
         }
+        return pendingChanges;
+    }
+
+    /** Adds deferred replies, and the records of the messages that have one, to the prepared write. */
+    public void addToPendingWrite(List<StoredReply> replies, List<DeliveryEntry> messages) {
+        // The current request's reply comes last, so that it is evicted last.
+        List<StoredReply> allReplies = new ArrayList<>(replies);
+        allReplies.addAll(pendingChanges.replies());
+        List<DeliveryEntry> allEntries = new ArrayList<>(pendingChanges.entries());
+        allEntries.addAll(messages);
+        pendingChanges = new DeliveryRecord(0, allReplies, allEntries);
+    }
+
+    /** Returns the changes in the prepared write. */
+    public DeliveryRecord pendingChanges() {
         return pendingChanges;
     }
 

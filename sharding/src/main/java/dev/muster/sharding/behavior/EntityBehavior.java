@@ -398,8 +398,8 @@ public final class EntityBehavior {
     }
 
     /**
-     * Discards the pending write and its side effects because it cannot be stored yet. The state is unchanged, and the
-     * next request can be handled.
+     * Discards the pending write and its side effects because it cannot be stored yet. The host must restore a state
+     * that was changed in place before it passes the next request.
      */
     public void discardPendingWrite() {
         if (pendingWrite != null) {
@@ -409,11 +409,18 @@ public final class EntityBehavior {
     }
 
     /**
-     * Recomputes the next state from the events as they will be read back. During a rollout, events may be stored in an
-     * older schema, and the state in memory must match what a replay would produce.
+     * Computes the next state of a {@link BehaviorOutput.Persist}. The host calls this once, after it has encoded the
+     * events and has found that it can store them, because {@code apply} may change the state in place.
+     *
+     * @param events the events as they will be read back, which may be in an older schema during a rollout
+     * @return what {@code apply} threw, in which case the host must not write; otherwise null
      */
-    public void replacePendingEvents(List<Object> events) {
-        replacePendingState(stateAfterEvents(events));
+    public @Nullable Throwable applyPendingEvents(List<Object> events) {
+        List<BehaviorOutput> failures = runUserCode(() -> {
+            replacePendingState(stateAfterEvents(events));
+            return List.of();
+        });
+        return failures.isEmpty() ? null : ((BehaviorOutput.Fail) failures.get(0)).cause();
     }
 
     /** Replaces the next state with the state as it will be read back from the store. */
@@ -486,7 +493,7 @@ public final class EntityBehavior {
     }
 
     private List<BehaviorOutput> beginPersist(Effect.Write<Object, ?> write) {
-        PendingWrite next = PendingWrite.of(stateAfterEvents(write.events()), write.reply());
+        PendingWrite next = PendingWrite.of(state(), write.reply());
         if (write.events().isEmpty()
                 && sideEffects.attachedEntries().isEmpty()
                 && next.afterCommitActions().isEmpty()) {

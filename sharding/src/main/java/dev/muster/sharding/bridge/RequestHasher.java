@@ -8,10 +8,7 @@ import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.request.RequestFingerprint;
 import dev.muster.sharding.request.RequestFingerprint.Hash;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -32,16 +29,8 @@ final class RequestHasher {
     static RequestFingerprint fingerprint(TypeProtocol protocol, String sentName, byte[] json, Object request) {
         EncodedValue value = protocol.encodeRequestCanonically(request);
         return new RequestFingerprint(
-                hash(sentName, normalize(json)), hash(value.name(), value.cbor().bytes()));
-    }
-
-    private static Hash hash(String versionedName, byte[] content) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(content);
-            return new Hash(versionedName.hashCode(), ByteBuffer.wrap(digest).getLong());
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new AssertionError("Every Java platform has SHA-256", impossible);
-        }
+                Hash.of(sentName, normalize(json)),
+                Hash.of(value.name(), value.cbor().bytes()));
     }
 
     /** Returns a form that does not depend on white space, escapes, the order of members or the notation of numbers. */

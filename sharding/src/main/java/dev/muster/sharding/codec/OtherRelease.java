@@ -51,6 +51,11 @@ public record OtherRelease(Map<String, EntitySchema> localSchemas, Map<String, E
                 : new ReadabilityChecker(reader).findUnreadableInReply(requestName, WireCodec.readTree(reply.bytes()));
     }
 
+    boolean canReadEveryReply(String entityType, String requestName) {
+        EntitySchema reader = otherSchemas.get(entityType);
+        return reader == null || compareWith(reader).canReadEveryReplyValue(requestName);
+    }
+
     private SchemaComparison compareWith(EntitySchema reader) {
         return new SchemaComparison(
                 localSchemas.getOrDefault(reader.typeName(), EntitySchema.empty(reader.typeName())),

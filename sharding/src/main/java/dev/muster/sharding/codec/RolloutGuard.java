@@ -138,6 +138,18 @@ public final class RolloutGuard {
         }
     }
 
+    /** Returns whether {@link #requireReadableReply} can fail for some reply to a request. */
+    public boolean mayRefuseReply(TypeProtocol protocol, Class<?> request) {
+        for (OtherRelease other : otherReleases) {
+            for (String name : protocol.requestWireNames(request)) {
+                if (!other.canReadEveryReply(protocol.name(), name)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
     /** Sets the releases that must be able to read the requests and replies that are stored from now on. */
     public void setOtherReleases(List<OtherRelease> releases) {
         otherReleases = List.copyOf(releases);

@@ -29,6 +29,7 @@ public final class TypeProtocol {
     private final RequestTypes requests;
     private final Set<Class<?>> immutableRequests = new HashSet<>();
     private final Set<Class<?>> requestsWithImmutableReply = new HashSet<>();
+    private boolean hasMutableState;
     private final VersionedCodec events;
     private final VersionedCodec states;
     private final TreeSet<String> protocolLines = new TreeSet<>();
@@ -321,6 +322,11 @@ public final class TypeProtocol {
         return requestsWithImmutableReply.contains(request);
     }
 
+    /** Returns whether the type of the state allows changes in place, as a collection does. */
+    public boolean hasMutableState() {
+        return hasMutableState;
+    }
+
     public EncodedValue encodeEvent(Object event) {
         return events.encodeCurrent(WireNames.nameOf(event.getClass()), event);
     }
@@ -426,6 +432,7 @@ public final class TypeProtocol {
 
     private void addState(JavaType type, SchemaDescriber describer) {
         states.addCurrent(name, type);
+        hasMutableState = !SchemaDescriber.isDeeplyImmutable(type);
         protocolLines.add(withVersion(name + " state", type) + " " + describer.describe(type, "the state of " + name));
     }
 

@@ -4,12 +4,14 @@ import static dev.muster.sharding.observation.EntityStep.Result.SUCCESS;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.behavior.BehaviorOutput;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.WriteBlockedException;
 import dev.muster.sharding.delivery.Reminders;
 import dev.muster.sharding.delivery.WakeupSchedule;
 import dev.muster.sharding.delivery.WakeupScheduleActor;
 import dev.muster.sharding.observation.TraceContext;
+import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.OutboxMessageKey;
 import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
@@ -20,6 +22,7 @@ import dev.muster.sharding.storage.EntityStorage.Result;
 import dev.muster.sharding.threads.Platform;
 import dev.muster.sharding.threads.ThreadProgress;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.Cancellable;
@@ -106,8 +109,11 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
      */
     private boolean isProbing;
 
-    /** The number of erasures that were started. One that fails counts too, because it may have committed. */
-    private int erasureCount;
+    /** Whether {@code onPassivate} has run, and the instance remains only to store the replies that it gave. */
+    private boolean isPassivated;
+
+    /** Increases whenever the pending pipes become obsolete; see {@link Piped#isObsolete}. */
+    private int pipeEpoch;
 
     private enum State {
         INACTIVE,
@@ -341,7 +347,12 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     @Override
     void receive(Object message) {
         try {
-            dispatch(message);
+            if (message instanceof RecentOutcomes.Entry outcome) {
+                shard.recentOutcomes().onQueuePassed(outcome);
+            } else if (!(message instanceof RequestDelivery delivery
+                    && shard.recentOutcomes().tryAnswer(delivery))) {
+                dispatch(message);
+            }
             if (backlog != null) {
                 drainBacklogAndStash();
             }
@@ -431,6 +442,10 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         requireInstance().onWriteCommitted();
         storage.afterCommit(requireInstance());
         resetFailureStreak();
+        requireInstance().storeDeferredReplies();
+        if (isPassivated && state == State.ACTIVE) {
+            finishPassivationAfterWrite();
+        }
     }
 
     /** Resets the restart backoff after the entity has handled an input successfully. */
@@ -477,7 +492,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     private void handleInOrder(Object message) {
         if (backlog == null) {
             handle(message);
-        } else if (message instanceof RequestDelivery delivery && delivery.isFromCaller()) {
+        } else if (message instanceof RequestDelivery delivery && delivery.isFromCaller() && !isParked(delivery)) {
             if (!backlog.add(delivery, platform().nanoTime())) {
                 entities.rejector().rejectOverloaded(delivery, backlog.size());
             }
@@ -492,6 +507,11 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         } else {
             handle(message);
         }
+    }
+
+    private boolean isParked(RequestDelivery delivery) {
+        ParkedRequests parked = requireInstance().parkedIfPresent();
+        return parked != null && parked.hasKeyOf(delivery);
     }
 
     /** Keeps a request that has to wait at the head of the backlog. */
@@ -522,6 +542,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
                 entities.inputDispatcher().dispatch(requireInstance(), message);
                 if (state == State.ACTIVE) {
                     resetFailureStreak();
+                    requireInstance().storeDeferredReplies();
                 }
             }
         } catch (EntityFailure failure) {
@@ -535,11 +556,25 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
 
     void onErasureStarted() {
         state = State.ERASING;
-        erasureCount++;
+        pipeEpoch++; // An erasure that fails counts too, because it may have committed.
     }
 
-    int erasureCount() {
-        return erasureCount;
+    int pipeEpoch() {
+        return pipeEpoch;
+    }
+
+    /** Answers the other copies of a keyed request with its outcome. Call this before replying. */
+    void shareOutcome(RequestDelivery delivery, Class<?> requestType, EncodedReply outcome) {
+        tell(shard.recentOutcomes().add(delivery, requestType, outcome));
+        if (stash != null) {
+            stash.removeAnswered(shard.recentOutcomes()::tryAnswer);
+        }
+    }
+
+    /** Makes the entity store the deferred replies that are waiting for a write, and returns whether there are any. */
+    public boolean flushDeferredReplies() {
+        ParkedRequests parked = instance == null ? null : instance.parkedIfPresent();
+        return parked != null && parked.hasRepliesToStore() && tell(new ParkedRequests.LateReply(() -> {}));
     }
 
     boolean isWriting() {
@@ -752,7 +787,11 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     private @Nullable Throwable activate() {
         state = State.ACTIVE;
         isProbing = false;
-        Throwable failure = requireInstance().runLifecycleCallback(EntityBehavior::activate);
+        Throwable failure = requireInstance().runLifecycleCallback(behavior -> {
+            List<BehaviorOutput> started = behavior.activate();
+            pipeEpoch += started.isEmpty() ? 0 : 1;
+            return started;
+        });
         if (failure != null) {
             return onStartFailed(failure);
         }
@@ -894,6 +933,10 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         LifecycleCommand command = pendingPassivation;
         deactivate();
         shard.deliveryProgress().remove(id);
+        restartIfRequestsWait(command);
+    }
+
+    private void restartIfRequestsWait(@Nullable LifecycleCommand command) {
         if (waitingRequests() == 0) {
             stash = null;
             backlog = null;
@@ -940,8 +983,23 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         if (failure != null) {
             LOG.warn("{} failed in onPassivate", label(), failure);
         }
+        requireInstance().storeDeferredReplies();
+        if (state == State.WRITING) {
+            isPassivated = true;
+            pendingPassivation = command;
+            return;
+        }
         shard.removeFromRemembered(this);
         deactivate();
+    }
+
+    /** Drops the passivated instance. A new one handles the requests that have arrived during its last write. */
+    private void finishPassivationAfterWrite() {
+        retryWakeupLater(); // A wake-up may have been stashed.
+        shard.removeFromRemembered(this);
+        LifecycleCommand command = pendingPassivation;
+        deactivate();
+        restartIfRequestsWait(command);
     }
 
     private boolean isPastStopDeadline() {
@@ -974,6 +1032,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         if (instance != null) {
             instance.close();
         }
+        isPassivated = false;
         instance = null;
         storage.close();
         storage = EntityStorage.NONE;

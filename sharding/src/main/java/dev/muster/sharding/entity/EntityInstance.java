@@ -14,6 +14,8 @@ import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.entity.RunningTimers.TimerFired;
 import dev.muster.sharding.observation.EntityStep.Result;
 import dev.muster.sharding.observation.ObservedActivity;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.IdempotencyKey;
 import dev.muster.sharding.request.OutboxMessageKey;
 import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.request.ReplyTo;
@@ -69,18 +71,23 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     private @Nullable DeferredReplies deferredReplies;
 
+    /** Null until the reply to a keyed request or a stored message is deferred. */
+    private @Nullable ParkedRequests parked;
+
     /** Null unless a node has polled the entity in the last few seconds. */
     private @Nullable Watchers watchers;
-    /** The activation's count of erasures when this instance was created. */
-    private final int earlierErasures;
+
     /** Whether the latest input was an outbox message, a reply to one, or a reminder. These have their own backoff. */
     private boolean isHandlingStoredWork;
+
+    /** Whether the outputs that are being performed end with a deferred reply. */
+    private boolean isDeferringReply;
 
     EntityInstance(Activation activation, LocalEntities entities, EntityStorage storage) {
         this.entities = entities;
         this.activation = activation;
         this.storage = storage;
-        this.earlierErasures = activation.erasureCount();
+
         this.behavior = entities.typeContext().createBehavior(activation.entityId());
         behavior.handlers()
                 .attachTaggedReplyHandler(
@@ -129,9 +136,25 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         return activation;
     }
 
-    /** Returns whether this instance, or one that replaced it after a failure, has started to erase the entity. */
-    boolean isErased() {
-        return activation.erasureCount() != earlierErasures;
+    @Nullable
+    ParkedRequests parkedIfPresent() {
+        return parked;
+    }
+
+    @Override
+    public Object newInitialState() {
+        return entities.typeContext().createBehavior(activation.entityId()).state();
+    }
+
+    void backUpState() {
+        storage.backUpState(this);
+    }
+
+    /** Starts a write for the deferred replies that no other write has stored, if the entity is idle. */
+    void storeDeferredReplies() {
+        if (parked != null && activation.isActive() && parked.hasRepliesToStore() && hasLease()) {
+            performInternalInput(parked, behavior.storeDeliveryState());
+        }
     }
 
     boolean isHandlingStoredWork() {
@@ -212,8 +235,8 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     /** Runs the handler of a watched query. A failure does not restart the entity, because a query changes nothing. */
     BehaviorOutput evaluateQuery(Object request) {
         BehaviorOutput output = behavior.evaluateQuery(request);
-        if (deferredReplies != null) {
-            deferredReplies.returnUnsentReplies();
+        if (!(output instanceof BehaviorOutput.Reply)) {
+            discardEffects();
         }
         if (output instanceof BehaviorOutput.Fail fail) {
             entities.counters().failures.increment();
@@ -246,6 +269,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         if (currentInput instanceof RepairCommand command) {
             command.onWriteCommitted();
         }
+        if (parked != null) {
+            parked.onWriteCommitted();
+        }
         observation.onWriteCommitted();
         performOutputs(observation.runInScope(behavior::onWriteCommitted));
         if (relay != null && entities.hasLease()) {
@@ -260,7 +286,21 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
             activation.deliveryProgress().remove(activation.entityId());
             command.onWriteCommitted();
         }
-        performOutputs(behavior.onWriteCommitted());
+        try {
+            performOutputs(behavior.onWriteCommitted());
+        } finally {
+            if (parked != null) {
+                parked.onErased();
+            }
+        }
+    }
+
+    /** Passes an outcome to the copies of the current request, if it has a key. */
+    private void shareOutcome(Function<Class<?>, EncodedReply> outcome) {
+        if (currentInput instanceof RequestDelivery delivery && KeyedRequestId.of(delivery) != null) {
+            Class<?> requestType = requestTypeOf(delivery);
+            activation.shareOutcome(delivery, requestType, outcome.apply(requestType));
+        }
     }
 
     /**
@@ -296,12 +336,15 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     }
 
     /**
-     * Returns whether a pipe is pending or the relay is awaiting a reply. Thread safe; the result may be
-     * stale.
+     * Returns whether a pipe is pending, the relay is awaiting a reply, or a sender is waiting for a parked request.
+     * Thread safe; the result may be stale.
      */
     boolean hasWorkInFlight() {
         MessageRelay current = relay;
-        return behavior.hasPendingPipes() || (current != null && current.isSending());
+        ParkedRequests waiting = parked;
+        return behavior.hasPendingPipes()
+                || (waiting != null && waiting.isAwaited())
+                || (current != null && current.isSending());
     }
 
     /**
@@ -317,6 +360,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         if (deferredReplies != null) {
             deferredReplies.close();
         }
+        if (parked != null) {
+            parked.close();
+        }
         if (timers != null) {
             timers.cancelAll();
         }
@@ -328,6 +374,10 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     @Override
     public void onReply(BehaviorOutput.Reply output) {
         endObservation(Result.SUCCESS, null);
+        boolean isErasure = activation.isWriting(); // Any other write has ended before its reply.
+        if (hasAttemptTimedOut() || isErasure) {
+            shareOutcome(requestType -> entities.typeContext().encodeReply(requestType, output.value()));
+        }
         Object input = currentInput;
         ReplyTo replyTo = finishCurrentInput();
         if (input instanceof RequestDelivery delivery && !replyTo.isOneWay()) {
@@ -338,17 +388,35 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     @Override
     public void onReject(BehaviorOutput.Reject output) {
         endObservation(Result.REJECTED, null);
+        if (hasAttemptTimedOut()) {
+            shareOutcome(requestType -> EncodedReply.failure(ReplyStatus.REJECTED, output.reason()));
+        }
         finishCurrentInput().fail(ReplyStatus.REJECTED, output.reason());
+    }
+
+    /** A stored message is not affected, because its reply stays in the inbox until its sender has received it. */
+    private boolean hasAttemptTimedOut() {
+        return currentInput instanceof RequestDelivery delivery
+                && delivery.key() instanceof IdempotencyKey
+                && !RecentOutcomes.isAwaited(delivery);
     }
 
     @Override
     public void onDeferReply(BehaviorOutput.DeferReply output) {
         endObservation(Result.SUCCESS, null);
         if (currentInput instanceof RequestDelivery delivery) {
-            if (deferredReplies == null) {
-                deferredReplies = new DeferredReplies(behavior);
+            KeyedRequestId id = KeyedRequestId.of(delivery);
+            if (id == null) {
+                if (deferredReplies == null) {
+                    deferredReplies = new DeferredReplies(behavior);
+                }
+                deferredReplies.add(output.replies(), delivery, requestTypeOf(delivery));
+            } else {
+                if (parked == null) {
+                    parked = new ParkedRequests(activation, behavior, entities.typeContext());
+                }
+                parked.add(id, output.replies(), delivery, requestTypeOf(delivery));
             }
-            deferredReplies.add(output.replies(), delivery, requestTypeOf(delivery));
         }
         finishCurrentInput();
     }
@@ -365,7 +433,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         endObservation(Result.FAILED, failure);
         ReplyStatus status =
                 failure instanceof UnserializableMessage ? ReplyStatus.UNSERIALIZABLE : ReplyStatus.ENTITY_FAILED;
-        finishCurrentInput().fail(status, activation.label() + " failed: " + RequestRejector.describeFailure(failure));
+        String text = activation.label() + " failed: " + RequestRejector.describeFailure(failure);
+        shareOutcome(requestType -> EncodedReply.failure(status, text));
+        finishCurrentInput().fail(status, text);
     }
 
     @Override
@@ -408,7 +478,14 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     @Override
     public void onPipe(BehaviorOutput.Pipe output) {
-        new NodePipeSink(this, activation, entities, observation.beginPipe()).start(output);
+        new NodePipeSink(
+                        this,
+                        activation,
+                        entities,
+                        activation.pipeEpoch(),
+                        isDeferringReply && !currentReplyTo().isOneWay(),
+                        observation.beginPipe())
+                .start(output);
     }
 
     @Override
@@ -470,6 +547,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     /** Performs the outputs. Any write is encoded first, so that no output has been performed if encoding fails. */
     private void performOutputs(List<BehaviorOutput> outputs) {
+        isDeferringReply = outputs.get(outputs.size() - 1) instanceof BehaviorOutput.DeferReply;
         try {
             encodedWrite = WriteEncoder.encode(
                     outputs.get(outputs.size() - 1),
@@ -537,6 +615,15 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         behavior.discardPendingWrite();
         if (deferredReplies != null) {
             deferredReplies.returnUnsentReplies();
+        }
+        if (parked != null) {
+            parked.onEffectsDiscarded();
+        }
+        try {
+            storage.restoreCommittedState(this);
+        } catch (Throwable thrown) { // Constructors and accessors are user code.
+            onFail(new BehaviorOutput.Fail(thrown));
+            throw new EntityFailure(activation, thrown);
         }
     }
 

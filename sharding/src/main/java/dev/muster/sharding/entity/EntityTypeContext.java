@@ -4,6 +4,7 @@ import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.behavior.EntityEnvironment;
+import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.MessageLimit;
 import dev.muster.sharding.codec.RolloutGuard;
@@ -11,9 +12,12 @@ import dev.muster.sharding.codec.SizeEstimator;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.delivery.ReplyRetention;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.storage.RebuildLimiter;
 import dev.muster.sharding.storage.TypeStorage;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration and services that all entities of one type share on a node.
@@ -76,6 +80,17 @@ public record EntityTypeContext(
             throw new IllegalStateException(typeName() + " cannot use once(...), stored messages or reminders: "
                     + "muster.persistence.cassandra.stale-writes-found-at-recovery allows a former owner's "
                     + "writes to replace acknowledged ones; remove the type from that list");
+        }
+    }
+
+    /** Encodes a reply, or returns the failure for its caller if that is impossible. */
+    EncodedReply encodeReply(Class<?> requestType, @Nullable Object value) {
+        try {
+            Cbor encoded = protocol.encodeReply(requestType, value);
+            messageLimit.requireFits("the reply to " + WireNames.displayName(requestType), encoded);
+            return EncodedReply.success(encoded);
+        } catch (UnserializableMessage unserializable) {
+            return EncodedReply.failure(ReplyStatus.UNSERIALIZABLE, RequestRejector.describeFailure(unserializable));
         }
     }
 

@@ -45,6 +45,8 @@ final class InputDispatcher {
             onPipeResult(instance, piped);
         } else if (input instanceof Watchers.Command command) {
             instance.onWatchersCommand(command);
+        } else if (input instanceof ParkedRequests.LateReply reply) {
+            reply.action().run();
         } else if (input instanceof RepairCommand command) {
             repairs.run(instance, command);
         } else {
@@ -111,8 +113,7 @@ final class InputDispatcher {
     }
 
     private void onPipeResult(EntityInstance instance, Piped piped) {
-        // A pipe that was started before an erasure must not reach the new entity with the same ID.
-        if (piped.startedBy().isErased()) {
+        if (piped.isObsolete()) {
             counters.undeliveredRequests.increment();
         } else if (instance.hasLease()) {
             List<BehaviorOutput> outputs = instance.observeHandler(

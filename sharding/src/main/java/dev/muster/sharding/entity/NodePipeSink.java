@@ -12,13 +12,18 @@ import org.jspecify.annotations.Nullable;
  * Puts the result of a pipe into the entity's mailbox.
  *
  * @param instance the instance that started the pipe
+ * @param epoch the activation's pipe epoch at that time
+ * @param servesParkedRequest whether the handler that started it has deferred its reply
  * @param span covers the wait for the pipe; null if it is not traced
  */
 record NodePipeSink(
         EntityInstance instance,
         Activation activation,
         LocalEntities entities,
-        @Nullable ObservedActivity span) implements PipeSink {
+        int epoch,
+        boolean servesParkedRequest,
+        @Nullable ObservedActivity span)
+        implements PipeSink {
 
     void start(BehaviorOutput.Pipe pipe) {
         runInSpan(() -> pipe.source().accept(this)); // A workflow calls its service here.
@@ -29,7 +34,7 @@ record NodePipeSink(
         if (span != null) {
             span.end(Result.SUCCESS, null);
         }
-        Piped result = new Piped(instance, request, ObservedActivity.traceContextOf(span));
+        Piped result = new Piped(this, request, ObservedActivity.traceContextOf(span));
         if (!entities.typeContext().environment().tryRedirectPipeResult(result) && !activation.tell(result)) {
             entities.counters().undeliveredRequests.increment();
         }

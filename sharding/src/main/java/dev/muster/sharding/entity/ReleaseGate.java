@@ -84,4 +84,14 @@ final class ReleaseGate {
             typeContext.rollout().requireReadableReply(typeContext.protocol(), request, answer.value());
         }
     }
+
+    /** Returns whether every release can read a deferred reply. */
+    static boolean isReadableReply(EntityTypeContext typeContext, Class<?> request, EncodedReply answer) {
+        try {
+            checkReply(typeContext, request, answer);
+            return true;
+        } catch (ReleaseMismatchException unreadable) {
+            return false;
+        }
+    }
 }

@@ -51,9 +51,8 @@ final class RequestAdmission {
             return query.equals(WatchKey.NO_QUERY) ? query : decodeOrReject(delivery, query);
         }
         String overloadReason = instance.behavior().overloadReason();
-        if (overloadReason != null) {
-            counters.overloads.increment();
-            delivery.replyTo().fail(ReplyStatus.OVERLOADED, overloadReason);
+        if (overloadReason != null && delivery.key() == null) {
+            rejectOverloaded(delivery, overloadReason);
             return null;
         }
         Object request = delivery.request() instanceof EncodedValue encoded
@@ -67,13 +66,24 @@ final class RequestAdmission {
                     delivery, new ReleaseMismatchException("a member runs a release that does not support once(...)"));
             return null;
         }
-        return instance.getOrCreateTracker()
-                        .tryAnswerWithoutHandler(
-                                delivery,
-                                request,
-                                instance.activation().platform().currentTimeMillis())
-                ? null
-                : request;
+        ParkedRequests parked = instance.parkedIfPresent();
+        DeliveryTracker tracker = instance.getOrCreateTracker();
+        if ((parked != null && parked.tryJoin(delivery, request))
+                || tracker.tryAnswerWithoutHandler(
+                        delivery, request, instance.activation().platform().currentTimeMillis())) {
+            return null;
+        }
+        if (overloadReason != null) { // A copy adds no work, so only a new keyed request is refused.
+            tracker.clearCurrentInput();
+            rejectOverloaded(delivery, overloadReason);
+            return null;
+        }
+        return request;
+    }
+
+    private void rejectOverloaded(RequestDelivery delivery, String reason) {
+        counters.overloads.increment();
+        delivery.replyTo().fail(ReplyStatus.OVERLOADED, reason);
     }
 
     private @Nullable Object decodeOrReject(RequestDelivery delivery, EncodedValue encoded) {

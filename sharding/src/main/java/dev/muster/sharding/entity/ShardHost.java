@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class ShardHost {
     private final LocalEntities entities;
     private final DeliveryProgress deliveryProgress;
+    private final RecentOutcomes recentOutcomes;
     private final long epoch;
     private final ActorRef ownerActor;
     private final ConcurrentHashMap<String, Activation> activations = new ConcurrentHashMap<>();
@@ -39,6 +40,7 @@ public final class ShardHost {
     public ShardHost(LocalEntities entities, long epoch, ActorRef ownerActor) {
         this.entities = entities;
         this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
+        this.recentOutcomes = new RecentOutcomes(entities);
         this.epoch = epoch;
         this.ownerActor = ownerActor;
     }
@@ -62,6 +64,10 @@ public final class ShardHost {
 
     LocalEntities entities() {
         return entities;
+    }
+
+    RecentOutcomes recentOutcomes() {
+        return recentOutcomes;
     }
 
     DeliveryProgress deliveryProgress() {

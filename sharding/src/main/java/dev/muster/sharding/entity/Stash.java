@@ -40,6 +40,13 @@ final class Stash {
         return next;
     }
 
+    /** Offers each request to {@code tryAnswer}, and removes those that it has answered. */
+    void removeAnswered(Predicate<RequestDelivery> tryAnswer) {
+        int before = messages.size();
+        messages.removeIf(message -> message instanceof RequestDelivery delivery && tryAnswer.test(delivery));
+        requestCount -= before - messages.size();
+    }
+
     boolean anyMatch(Predicate<Object> condition) {
         return messages.stream().anyMatch(condition);
     }

@@ -29,7 +29,7 @@ final class WriteEncoder {
             BehaviorOutput effect,
             EntityTypeContext typeContext,
             EntityStorage storage,
-            EntityStorage.Instance instance,
+            EntityInstance instance,
             ActiveObservation observation,
             boolean isFromCaller) {
         typeContext.environment().checkEffect(effect);
@@ -38,11 +38,9 @@ final class WriteEncoder {
         EntityBehavior behavior = instance.behavior();
         if (effect instanceof BehaviorOutput.Persist persist) {
             List<Object> events = rollout.roundTripEvents(protocol, persist.events());
-            if (!events.equals(persist.events())) {
-                behavior.replacePendingEvents(events);
-            }
+            List<Object> toApply = events.equals(persist.events()) ? persist.events() : events;
             return storage.persist(
-                    events, () -> prepareDeliveryChanges(typeContext, instance, observation, isFromCaller));
+                    events, () -> prepareDeliveryChanges(typeContext, instance, observation, isFromCaller, toApply));
         }
         if (effect instanceof BehaviorOutput.Save save) {
             ReleaseGate.checkWorkflowState(typeContext, save.state());
@@ -59,7 +57,8 @@ final class WriteEncoder {
                             behavior.state(),
                             () -> prepareFullDeliveryState(typeContext, instance, observation, isFromCaller))
                     : storage.persist(
-                            List.of(), () -> prepareDeliveryChanges(typeContext, instance, observation, isFromCaller));
+                            List.of(),
+                            () -> prepareDeliveryChanges(typeContext, instance, observation, isFromCaller, List.of()));
         }
         DeliveryTracker tracker = instance.trackerIfPresent();
         if (effect instanceof BehaviorOutput.Erase
@@ -72,13 +71,14 @@ final class WriteEncoder {
 
     /**
      * Returns the changes to the delivery state that this write must store, after checking that all releases can read
-     * them.
+     * them. Applies the events as late as possible.
      */
     private static DeliveryRecord prepareDeliveryChanges(
             EntityTypeContext typeContext,
-            EntityStorage.Instance instance,
+            EntityInstance instance,
             ActiveObservation observation,
-            boolean isFromCaller) {
+            boolean isFromCaller,
+            List<Object> events) {
         EntityBehavior behavior = instance.behavior();
         String trace = observation.beginWrite();
         if (!behavior.pendingDeliveryEntries().isEmpty()) {
@@ -89,17 +89,43 @@ final class WriteEncoder {
                 ? instance.trackerIfPresent()
                 : instance.getOrCreateTracker();
         if (tracker == null) {
+            applyEvents(behavior, observation, events);
             return DeliveryRecord.EMPTY;
         }
         ReleaseGate.checkRequests(typeContext, behavior.pendingDeliveryEntries());
+        Class<?> requestType = tracker.storedReplyRequestType();
+        boolean mustCheckReply =
+                requestType != null && typeContext.rollout().mayRefuseReply(typeContext.protocol(), requestType);
+        if (mustCheckReply && !events.isEmpty()) { // The reply depends on the next state, so this check follows apply.
+            instance.backUpState();
+        }
         DeliveryRecord changes = tracker.prepareWrite(
                 behavior,
                 typeContext.environment().now(),
                 typeContext.features().supportsOutboxAndReminders(),
                 isFromCaller,
-                trace);
-        ReleaseGate.checkReply(typeContext, changes, tracker.storedReplyRequestType());
-        return changes;
+                trace,
+                () -> applyEvents(behavior, observation, events));
+        if (mustCheckReply) {
+            ReleaseGate.checkReply(typeContext, changes, requestType);
+        }
+        ParkedRequests parked = instance.parkedIfPresent();
+        if (parked != null) {
+            parked.addRepliesTo(tracker);
+        }
+        return tracker.pendingChanges();
+    }
+
+    private static void applyEvents(EntityBehavior behavior, ActiveObservation observation, List<Object> events) {
+        if (!events.isEmpty()) {
+            observation.runInScope(() -> {
+                Throwable failure = behavior.applyPendingEvents(events);
+                if (failure != null) {
+                    throw new DeliveryTracker.WriteAbortedException(failure);
+                }
+                return events;
+            });
+        }
     }
 
     /**
@@ -108,10 +134,10 @@ final class WriteEncoder {
      */
     private static DeliveryRecord prepareFullDeliveryState(
             EntityTypeContext typeContext,
-            EntityStorage.Instance instance,
+            EntityInstance instance,
             ActiveObservation observation,
             boolean isFromCaller) {
-        prepareDeliveryChanges(typeContext, instance, observation, isFromCaller);
+        prepareDeliveryChanges(typeContext, instance, observation, isFromCaller, List.of());
         DeliveryTracker tracker = instance.trackerIfPresent();
         return tracker == null ? DeliveryRecord.EMPTY : tracker.snapshotAfterPendingWrite();
     }

@@ -1,6 +1,9 @@
 package dev.muster.sharding.request;
 
 import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.codec.WireNames;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 public record IdempotencyKey(
         String text, long firstTriedMillis, @Nullable RequestFingerprint fingerprint) implements DeliveryKey {
     public static final int MAX_LENGTH = 200;
+
+    private static final String WORKFLOW_START = "Workflow.Start";
 
     public IdempotencyKey {
         if (text.isEmpty() || text.length() > MAX_LENGTH) {
@@ -29,6 +34,22 @@ public record IdempotencyKey(
 
     public IdempotencyKey withFingerprint(@Nullable RequestFingerprint newFingerprint) {
         return new IdempotencyKey(text, firstTriedMillis, newFingerprint);
+    }
+
+    /**
+     * Returns the key with which to send a request. {@code once} ignores contents, except that a workflow must reject a
+     * start with another plan.
+     */
+    public IdempotencyKey forRequest(TypeProtocol protocol, Object request) {
+        if (fingerprint != null
+                || protocol.steps().isEmpty()
+                || !WORKFLOW_START.equals(WireNames.nameOf(request.getClass()))) {
+            return this;
+        }
+        EncodedValue start = protocol.encodeRequestCanonically(request);
+        RequestFingerprint.Hash hash =
+                RequestFingerprint.Hash.of(start.name(), start.cbor().bytes());
+        return withFingerprint(new RequestFingerprint(hash, hash));
     }
 
     /** Returns whether both keys have a fingerprint, and the fingerprints show that the requests differ. */

@@ -2,6 +2,7 @@ package dev.muster.sharding.request;
 
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.codec.Cbor;
+import dev.muster.sharding.codec.TypeProtocol;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,21 @@ public enum KeyRefusal {
 
     public EncodedReply toReply(String text) {
         return new EncodedReply(ReplyStatus.REJECTED, text, new Cbor(new byte[] {code}));
+    }
+
+    /** Returns the rejection of a request whose key was first used for another request, and null for a true copy. */
+    public static @Nullable EncodedReply checkReuse(
+            TypeProtocol protocol,
+            IdempotencyKey firstKey,
+            String firstName,
+            RequestDelivery delivery,
+            Object request) {
+        boolean isSameClass = protocol.isSameRequest(firstName, request.getClass());
+        if (isSameClass && !(delivery.key() instanceof IdempotencyKey key && key.hasOtherContentThan(firstKey))) {
+            return null;
+        }
+        return REUSED.toReply(delivery.label() + " has already used the idempotency key [" + firstKey.text()
+                + "] for another request: " + firstName + (isSameClass ? " with different content" : ""));
     }
 
     /** Returns the exception for a reply that {@link #toReply} created, and null for any other reply. */

@@ -1,6 +1,8 @@
 package dev.muster.sharding.request;
 
 import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +24,18 @@ public record RequestFingerprint(Hash body, Hash value) {
      *
      * @param version a hash of the versioned wire name; the contents of different versions cannot be compared
      */
-    public record Hash(int version, long content) {}
+    public record Hash(int version, long content) {
+        /** Hashes one form of a request. Hashes are stored, so this must never change. */
+        public static Hash of(String versionedName, byte[] content) {
+            try {
+                byte[] digest = MessageDigest.getInstance("SHA-256").digest(content);
+                return new Hash(
+                        versionedName.hashCode(), ByteBuffer.wrap(digest).getLong());
+            } catch (NoSuchAlgorithmException impossible) {
+                throw new AssertionError("Every Java platform has SHA-256", impossible);
+            }
+        }
+    }
 
     /**
      * Returns whether the two requests are known to differ. In doubt they count as equal, because a caller whose retry

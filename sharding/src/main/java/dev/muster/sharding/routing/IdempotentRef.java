@@ -3,6 +3,7 @@ package dev.muster.sharding.routing;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.observation.ObservedActivity;
 import dev.muster.sharding.request.IdempotencyKey;
 import dev.muster.sharding.request.RetryingAsk;
@@ -38,10 +39,18 @@ record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway ga
 
     <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout, @Nullable ObservedActivity activity) {
         String trace = ObservedActivity.traceContextOf(activity);
+        ShardedRef<E> target;
+        IdempotencyKey sentKey;
+        try {
+            target = entity.withFixedBody(request);
+            sentKey = key.forRequest(gateway.protocol(), request);
+        } catch (UnserializableMessage unserializable) {
+            return ShardedRef.failBeforeSending(unserializable, activity);
+        }
         return new RetryingAsk<R>(
                         gateway.asks(),
                         timeout,
-                        remaining -> entity.askAttempt(request, remaining, key, trace),
+                        remaining -> target.askAttempt(request, remaining, sentKey, trace),
                         activity)
                 .start();
     }

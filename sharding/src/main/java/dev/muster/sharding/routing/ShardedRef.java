@@ -47,17 +47,17 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
      */
     private final @Nullable EntityBehavior sender;
     /** The encoding that asks and watches send instead of their argument; see {@link #sendingLegacy}. */
-    private final @Nullable EncodedValue legacyRequest;
+    private final @Nullable EncodedValue fixedBody;
     /** The local activation that received the last message, cached to save a lookup. */
     private volatile @Nullable Activation cachedActivation;
 
     private ShardedRef(
-            EntityGateway gateway, String id, @Nullable EntityBehavior sender, @Nullable EncodedValue legacyRequest) {
+            EntityGateway gateway, String id, @Nullable EntityBehavior sender, @Nullable EncodedValue fixedBody) {
         this.gateway = gateway;
         this.route = gateway.routeTo(id);
         this.id = id;
         this.sender = sender;
-        this.legacyRequest = legacyRequest;
+        this.fixedBody = fixedBody;
     }
 
     /** Creates a reference for a caller that is not an entity. */
@@ -139,9 +139,9 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
 
     @Override
     public <R> LivePublisher<R> watch(Request<E, R> query) {
-        EncodedValue encoded = legacyRequest == null
+        EncodedValue encoded = fixedBody == null
                 ? gateway.typeContext().encodeRequest(query)
-                : gateway.typeContext().requireFits(query, legacyRequest);
+                : gateway.typeContext().requireFits(query, fixedBody);
         return Feeds.watch(this, encoded, query.getClass());
     }
 
@@ -196,6 +196,13 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                 .requireReadableRequest(senderType, gateway.typeContext().typeName(), request);
     }
 
+    /** Returns a reference whose asks send a request as it is now, even if the caller changes it later. */
+    ShardedRef<E> withFixedBody(Request<E, ?> request) {
+        return fixedBody == null && gateway.typeContext().toLocalPayload(request) instanceof EncodedValue body
+                ? new ShardedRef<>(gateway, id, sender, body)
+                : this;
+    }
+
     /** Makes one attempt of an idempotent request. The caller instruments all attempts together as one activity. */
     <R> CompletionStage<R> askAttempt(Request<E, R> request, Duration timeout, DeliveryKey key, String trace) {
         return ask(request, timeout, key, trace, null);
@@ -208,8 +215,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         }
     }
 
-    private static <R> CompletionStage<R> failBeforeSending(
-            EntityException failure, @Nullable ObservedActivity activity) {
+    static <R> CompletionStage<R> failBeforeSending(EntityException failure, @Nullable ObservedActivity activity) {
         if (activity != null) {
             activity.end(failure);
         }
@@ -227,9 +233,9 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         }
         Object payload;
         try {
-            payload = legacyRequest == null
+            payload = fixedBody == null
                     ? gateway.typeContext().toLocalPayload(request)
-                    : gateway.typeContext().requireFits(request, legacyRequest);
+                    : gateway.typeContext().requireFits(request, fixedBody);
         } catch (UnserializableMessage unserializable) {
             return failBeforeSending(unserializable, activity);
         }

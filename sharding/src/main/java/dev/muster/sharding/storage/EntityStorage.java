@@ -33,6 +33,9 @@ public interface EntityStorage {
     interface Instance {
         EntityBehavior behavior();
 
+        /** Returns the initial state of a new entity object. That of this one may have been changed in place. */
+        Object newInitialState();
+
         /** Returns the tracker of the delivery state, or null if the entity has never had any. */
         @Nullable
         DeliveryTracker trackerIfPresent();
@@ -121,6 +124,12 @@ public interface EntityStorage {
     default EncodedWrite save(Object state, Supplier<DeliveryRecord> deliveryState) {
         throw new AssertionError("an entity without durable state tried to save a " + state.getClass());
     }
+
+    /** Is called before events are applied for a write that may still be discarded. */
+    default void backUpState(Instance instance) {}
+
+    /** Undoes changes in place after a write was discarded. If this throws, the entity must restart. */
+    default void restoreCommittedState(Instance instance) {}
 
     /** Starts erasing all stored data of the entity. This storage cannot be used afterward. */
     default void erase() {

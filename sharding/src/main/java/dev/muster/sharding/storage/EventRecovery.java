@@ -302,7 +302,8 @@ final class EventRecovery {
     private void resetToInitialState() {
         instance.clearDeliveryState();
         if (initialState != null) {
-            instance.behavior().restoreState(initialState);
+            instance.behavior()
+                    .restoreState(type.protocol().hasMutableState() ? instance.newInitialState() : initialState);
         }
     }
 

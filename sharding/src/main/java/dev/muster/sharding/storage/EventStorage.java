@@ -1,6 +1,8 @@
 package dev.muster.sharding.storage;
 
+import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.behavior.DeliveryTracker;
+import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.Envelope;
 import dev.muster.sharding.delivery.DeliveryRecord;
@@ -39,6 +41,9 @@ final class EventStorage implements EntityStorage {
     /** The number of the last entry, including those of a write that is in progress. */
     private long lastSequenceNr;
 
+    /** Undoes {@code apply} for the write that is being prepared. Null unless that write may still be discarded. */
+    private @Nullable Consumer<EntityBehavior> undoApply;
+
     EventStorage(Client entity, TypeStorage type, EntityJournals journals) {
         this.entity = entity;
         this.type = type;
@@ -76,6 +81,29 @@ final class EventStorage implements EntityStorage {
             stored.add(new StoredDeliveryState(changes));
         }
         return new EncodedWrite(bytes, stored, () -> append(stored));
+    }
+
+    @Override
+    public void backUpState(Instance instance) {
+        if (type.protocol().hasMutableState()) {
+            try {
+                undoApply = new StateBackup(
+                        type.protocol(),
+                        type.protocol().encodeState(instance.behavior().state()))::restore;
+            } catch (UnserializableMessage unserializable) { // Such an entity works without snapshots.
+                undoApply = behavior -> {
+                    throw unserializable;
+                };
+            }
+        }
+    }
+
+    @Override
+    public void restoreCommittedState(Instance instance) {
+        if (undoApply != null) {
+            undoApply.accept(instance.behavior());
+            undoApply = null;
+        }
     }
 
     @Override
@@ -165,6 +193,7 @@ final class EventStorage implements EntityStorage {
     }
 
     private void append(List<Envelope> entries) {
+        undoApply = null;
         long firstNr = lastSequenceNr + 1;
         for (Envelope entry : entries) {
             lastSequenceNr++;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class StateRebuilder {
     private final TypeStorage type;
     private final EntityBehavior behavior;
-    private final Object initialState;
+    private final Supplier<EntityBehavior> behaviorFactory;
     private final RecoveryPlan plan;
     private long replayedTo;
     private boolean isEmpty;
@@ -49,11 +49,11 @@ public final class StateRebuilder {
         long replay(long fromSequenceNr, Consumer<PersistentRepr> consumer);
     }
 
-    private StateRebuilder(TypeStorage type, RecoveryPlan plan, EntityBehavior behavior) {
+    private StateRebuilder(TypeStorage type, RecoveryPlan plan, Supplier<EntityBehavior> behaviorFactory) {
         this.type = type;
         this.plan = plan;
-        this.behavior = behavior;
-        this.initialState = behavior.state();
+        this.behavior = behaviorFactory.get();
+        this.behaviorFactory = behaviorFactory;
         this.replayedTo = plan.replayAfterNr();
         Candidate start = plan.startSnapshot();
         this.isEmpty = start == null;
@@ -76,13 +76,13 @@ public final class StateRebuilder {
             Function<String, Optional<SelectedSnapshot>> snapshots,
             EventSource eventSource) {
         StateRebuilder first = new StateRebuilder(
-                type, RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), false), behaviorFactory.get());
+                type, RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), false), behaviorFactory);
         Result result = first.run(eventSource);
         return first.hasMissingEvents
                 ? new StateRebuilder(
                                 type,
                                 RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), true),
-                                behaviorFactory.get())
+                                behaviorFactory)
                         .run(eventSource)
                 : result;
     }
@@ -123,7 +123,7 @@ public final class StateRebuilder {
             return;
         }
         if (EntityGenerations.hasGenerationEnded(replayedTo, sequenceNr)) {
-            behavior.restoreState(initialState);
+            behavior.restoreState(behaviorFactory.get().state()); // apply may have changed the first one in place.
             isEmpty = true;
         } else {
             hasMissingEvents = true;

@@ -35,6 +35,9 @@ final class StateStorage implements EntityStorage {
     private long revision;
     /** The state of the last write or of the recovery. */
     private @Nullable Object lastState;
+    /** Null if no state is stored, or if its type is immutable. */
+    private @Nullable StateBackup backup;
+
     /** The most recent patch log, which may have ended. */
     private @Nullable PatchLog patchLog;
     /**
@@ -88,15 +91,29 @@ final class StateStorage implements EntityStorage {
     }
 
     @Override
+    public void restoreCommittedState(Instance instance) {
+        if (backup != null) {
+            backup.restore(instance.behavior());
+        } else if (type.protocol().hasMutableState()) {
+            instance.behavior().restoreState(instance.newInitialState());
+        }
+    }
+
+    @Override
     public void close() {
         if (patchLog != null) {
             patchLog.close();
         }
     }
 
+    private void setLastState(Object state, StoredState stored) {
+        lastState = state;
+        backup = type.protocol().hasMutableState() ? new StateBackup(type.protocol(), stored.state()) : null;
+    }
+
     private CompletableFuture<?> write(Object state, StoredState stored) {
         Object previous = lastState;
-        lastState = state;
+        setLastState(state, stored);
         PatchLog log = activeLog();
         boolean usesLog = PatchPolicy.usesLog(previous, state, stored.deliveryState(), log != null);
         if (log == null) {
@@ -165,7 +182,7 @@ final class StateStorage implements EntityStorage {
                 ? type.protocol().extractPreservedComponents(stored.state())
                 : PreservedComponents.NONE;
         Object state = type.protocol().decodeState(stored.state());
-        lastState = state;
+        setLastState(state, stored);
         instance.behavior().restoreState(state);
         instance.restoreDeliveryState(stored.deliveryState());
     }

@@ -118,7 +118,7 @@ public final class KitHost<E extends Entity<E>> {
     public List<Object> askOnce(
             String key, Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
         protocol.requireIdempotencySupport();
-        return ask(request, new IdempotencyKey(key, now().toEpochMilli()), onComplete);
+        return ask(request, new IdempotencyKey(key, now().toEpochMilli()).forRequest(protocol, request), onComplete);
     }
 
     /**
@@ -218,6 +218,9 @@ public final class KitHost<E extends Entity<E>> {
                 restartNode(() -> {});
                 throw toEntityException(fail.cause());
             }
+        }
+        if (findActivation().filter(Activation::flushDeferredReplies).isPresent()) {
+            settle();
         }
         if (protocol.isEventSourced()) { // A node would only log that it cannot store a snapshot.
             protocol.decodeState(protocol.encodeState(behavior.state()));

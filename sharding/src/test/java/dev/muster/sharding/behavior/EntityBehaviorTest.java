@@ -100,6 +100,7 @@ class EntityBehaviorTest {
     @Test
     void a_write_changes_the_state_and_replies_only_after_the_commit() {
         assertThat(behavior.receive(new Add(2))).containsExactly(new BehaviorOutput.Persist(List.of(2, 2)));
+        assertThat(behavior.applyPendingEvents(List.of(2, 2))).isNull();
         assertThat(behavior.state()).isEqualTo(0);
 
         assertThat(behavior.onWriteCommitted()).containsExactly(new BehaviorOutput.Reply("now 4"));
@@ -117,6 +118,7 @@ class EntityBehaviorTest {
     @Test
     void messages_and_side_effects_wait_until_the_write_commits() {
         assertThat(behavior.receive(new Tells(5))).containsExactly(new BehaviorOutput.Persist(List.of(5)));
+        assertThat(behavior.applyPendingEvents(List.of(5))).isNull();
 
         List<BehaviorOutput> outputs = behavior.onWriteCommitted();
 
@@ -156,7 +158,9 @@ class EntityBehaviorTest {
 
     @Test
     void an_event_that_cannot_be_applied_is_not_written() {
-        assertThat(behavior.receive(new Add(13))).singleElement().isInstanceOf(BehaviorOutput.Fail.class);
+        behavior.receive(new Add(13));
+
+        assertThat(behavior.applyPendingEvents(List.of(13, 13))).hasMessage("unlucky");
         assertThat(behavior.state()).isEqualTo(0);
     }
 

@@ -1,0 +1,318 @@
+package dev.muster.sharding.entity;
+
+import dev.muster.sharding.behavior.DeferredReplyQueue;
+import dev.muster.sharding.behavior.DeliveryTracker;
+import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.codec.WireNames;
+import dev.muster.sharding.delivery.DeliveryEntry;
+import dev.muster.sharding.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.delivery.StoredReply;
+import dev.muster.sharding.request.DeliveryKey;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.request.KeyRefusal;
+import dev.muster.sharding.request.OutboxMessageKey;
+import dev.muster.sharding.request.ReplyStatus;
+import dev.muster.sharding.request.RequestDelivery;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keyed requests and stored messages whose replies one entity instance has deferred. Senders resend them every
+ * few seconds, and each copy joins the parked request instead of running the handler.
+ *
+ * <p>A reply is sent once it is both <em>released</em>, because the code that gave it has succeeded, and stored. It is
+ * stored with the write of the handler that gave it. If there is no such write, as in {@code thenRun}, the activation
+ * starts one before its next input. From then on the delivery state answers further copies.
+ *
+ * <p>Not thread safe, except for {@link #isAwaited}: the instance owns it.
+ */
+final class ParkedRequests {
+    /** The oldest copy beyond this number is dropped. If its sender still waits, it sends another one. */
+    private static final int MAX_COPIES = 16;
+
+    /** Further replies are left to the next write. */
+    private static final int MAX_REPLY_BYTES_PER_WRITE = 1 << 20;
+
+    private final Activation activation;
+    private final EntityBehavior behavior;
+    private final EntityTypeContext typeContext;
+
+    /** The requests by {@link KeyedRequestId#source}, oldest first. An outbox sends one message at a time. */
+    private final Map<Object, Parked> bySource = new LinkedHashMap<>();
+
+    /** The requests that have a reply which has not been sent. */
+    private final Set<Parked> answered = new LinkedHashSet<>();
+
+    private final List<Parked> inWrite = new ArrayList<>();
+    private long lastCopyNanos;
+
+    /** The mailbox message for a reply that was given outside the entity's own code. */
+    record LateReply(Runnable action) {}
+
+    ParkedRequests(Activation activation, EntityBehavior behavior, EntityTypeContext typeContext) {
+        this.activation = activation;
+        this.behavior = behavior;
+        this.typeContext = typeContext;
+    }
+
+    void add(KeyedRequestId id, DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
+        Parked replaced = bySource.get(id.source());
+        if (replaced != null) {
+            replaced.returnForRetry("has received a later message");
+        } else if (bySource.size() >= DeferredReplyQueue.MAX_KEYED) {
+            bySource.values().iterator().next().failOverloaded();
+        }
+        Parked parked = new Parked(id, queue, delivery, requestType);
+        bySource.put(id.source(), parked);
+        parked.join(delivery);
+        queue.addKeyed(parked);
+    }
+
+    /** Returns true if a request has joined a parked one or has been refused, and false if it is not a copy. */
+    boolean tryJoin(RequestDelivery delivery, Object request) {
+        KeyedRequestId id = KeyedRequestId.of(delivery);
+        Parked parked = id == null ? null : bySource.get(id.source());
+        if (id == null || parked == null) {
+            return false;
+        }
+        if (id.number() > parked.id.number()) {
+            parked.isSuperseded = true;
+            return false;
+        }
+
+        EncodedReply refusal = id.number() < parked.id.number()
+                ? EncodedReply.failure(ReplyStatus.FORGOTTEN, ReplyStatus.HANDLED)
+                : parked.key instanceof IdempotencyKey first
+                        ? KeyRefusal.checkReuse(
+                                typeContext.protocol(), first, WireNames.nameOf(parked.requestType), delivery, request)
+                        : null;
+        if (refusal == null) {
+            parked.join(delivery);
+        } else {
+            delivery.replyTo().replyEncoded(refusal);
+        }
+        if (parked.isRequeued && isLongAgo(parked.requeuedNanos)) {
+            // The postponed handler has not replied again. It may have dropped its reference to the queue.
+            parked.returnForRetry("has discarded the write that its reply depended on");
+        }
+        return true;
+    }
+
+    /** Returns whether a caller's request has the key of a parked one, so that it will not reach a handler. */
+    boolean hasKeyOf(RequestDelivery delivery) {
+        return delivery.key() instanceof IdempotencyKey key && bySource.containsKey(key.text());
+    }
+
+    /** Returns whether a sender is still resending a parked request. Thread safe; the result may be stale. */
+    boolean isAwaited() {
+        return !bySource.isEmpty() && !isLongAgo(lastCopyNanos);
+    }
+
+    private boolean isLongAgo(long nanos) {
+        return activation.platform().nanoTime() - nanos > KeyedRequestId.MAX_RESEND_INTERVAL.toNanos();
+    }
+
+    boolean hasRepliesToStore() {
+        return !answered.isEmpty() && answered.stream().anyMatch(Parked::isStorable);
+    }
+
+    /** Adds the replies that have been given to the write that the tracker has prepared. */
+    void addRepliesTo(DeliveryTracker tracker) {
+        inWrite.clear();
+        List<StoredReply> replies = new ArrayList<>();
+        List<DeliveryEntry> messages = new ArrayList<>();
+        long bytes = 0;
+        for (Parked parked : answered) {
+            if (bytes < MAX_REPLY_BYTES_PER_WRITE && parked.isStorable()) {
+                EncodedReply reply = parked.encodeReply();
+                bytes += reply.value().size() + reply.text().length();
+                inWrite.add(parked);
+                if (parked.key instanceof IdempotencyKey key) {
+                    replies.add(new StoredReply(
+                            key,
+                            WireNames.nameOf(parked.requestType),
+                            activation.platform().currentTimeMillis(),
+                            reply));
+                } else if (parked.key instanceof OutboxMessageKey key) {
+                    messages.add(new HandledMessage(key.origin(), key.number(), reply));
+                }
+            }
+        }
+        if (!inWrite.isEmpty()) {
+            tracker.addToPendingWrite(replies, messages);
+        }
+    }
+
+    void onWriteCommitted() {
+        for (Parked parked : inWrite) {
+            parked.isStored = true;
+            if (parked.isReleased) {
+                parked.sendReply();
+            }
+        }
+        inWrite.clear();
+    }
+
+    /** Sends the replies that the erasing handler has given, because an erased entity stores nothing. */
+    void onErased() {
+        answered.stream().filter(parked -> parked.isReleased).toList().forEach(Parked::sendReply);
+    }
+
+    /** Takes back the replies of a handler whose effects were discarded. The requests wait for its next run. */
+    void onEffectsDiscarded() {
+        inWrite.clear();
+        answered.stream().filter(parked -> !parked.isReleased).toList().forEach(Parked::requeue);
+    }
+
+    /** Returns all requests to their senders for a retry, because the instance is stopping. */
+    void close() {
+        List.copyOf(bySource.values()).forEach(parked -> parked.returnForRetry("was stopped before it replied"));
+    }
+
+    private final class Parked implements DeferredReplyQueue.Caller {
+        private final KeyedRequestId id;
+        private final @Nullable DeliveryKey key;
+        private final DeferredReplyQueue queue;
+        private final Class<?> requestType;
+
+        /** Empty once the request has ended. */
+        private final Deque<RequestDelivery> copies = new ArrayDeque<>(2);
+
+        private @Nullable Object value;
+        private @Nullable EncodedReply encodedReply;
+        private boolean isReleased;
+        private boolean isStored;
+        private boolean isRequeued;
+        private long requeuedNanos;
+
+        /** Whether the sender has discarded this message. Its reply must not replace a later one in the inbox. */
+        private boolean isSuperseded;
+
+        Parked(KeyedRequestId id, DeferredReplyQueue queue, RequestDelivery first, Class<?> requestType) {
+            this.id = id;
+            this.key = first.key();
+            this.queue = queue;
+            this.requestType = requestType;
+        }
+
+        void join(RequestDelivery delivery) {
+            copies.removeIf(
+                    copy -> copy.replyTo().isFinished() || copy.replyTo().remainingMillis() == 0);
+            if (copies.size() == MAX_COPIES) {
+                copies.remove();
+            }
+            copies.add(delivery);
+            lastCopyNanos = activation.platform().nanoTime();
+        }
+
+        @Override
+        public void reply(@Nullable Object reply) {
+            complete(reply, null);
+        }
+
+        @Override
+        public void reject(String reason) {
+            complete(null, EncodedReply.failure(ReplyStatus.REJECTED, reason));
+        }
+
+        @Override
+        public void failOverloaded() {
+            send(EncodedReply.failure(
+                    ReplyStatus.OVERLOADED,
+                    activation.label() + " has more than " + DeferredReplyQueue.MAX_KEYED
+                            + " keyed requests waiting for a deferred reply"));
+        }
+
+        private void complete(@Nullable Object reply, @Nullable EncodedReply rejection) {
+            if (behavior.tryDeferSend(this::release)) {
+                setReply(reply, rejection);
+            } else {
+                activation.tell(new LateReply(() -> {
+                    setReply(reply, rejection);
+                    release();
+                }));
+            }
+        }
+
+        private void setReply(@Nullable Object reply, @Nullable EncodedReply rejection) {
+            if (!copies.isEmpty()) {
+                value = reply;
+                encodedReply = rejection;
+                isRequeued = false;
+                answered.add(this);
+            }
+        }
+
+        private void release() {
+            if (copies.isEmpty()) {
+                return;
+            }
+            isReleased = true;
+            if (isStored || isSuperseded || encodeReply().status() == ReplyStatus.UNSERIALIZABLE) {
+                sendReply();
+            }
+        }
+
+        void requeue() {
+            answered.remove(this);
+            isRequeued = true;
+            requeuedNanos = activation.platform().nanoTime();
+            queue.addKeyed(this);
+        }
+
+        EncodedReply encodeReply() {
+            if (encodedReply == null) {
+                encodedReply = typeContext.encodeReply(requestType, value);
+                value = null;
+            }
+            return encodedReply;
+        }
+
+        /** A reply that another release could not read waits for the end of the rollout. */
+        boolean isStorable() {
+            return !isStored
+                    && !isSuperseded
+                    && encodeReply().status() != ReplyStatus.UNSERIALIZABLE
+                    && (key instanceof IdempotencyKey
+                            ? typeContext.features().supportsStoredReplies()
+                            : typeContext.features().supportsOutboxAndReminders())
+                    && ReleaseGate.isReadableReply(typeContext, requestType, encodeReply());
+        }
+
+        void sendReply() {
+            if (copies.isEmpty()) {
+                return;
+            }
+            RequestDelivery latest = copies.getLast();
+            if (!isStored || (key instanceof IdempotencyKey && !RecentOutcomes.isAwaited(latest))) {
+                activation.shareOutcome(latest, requestType, encodeReply());
+            }
+            send(encodeReply());
+        }
+
+        void send(EncodedReply reply) {
+            end().forEach(copy -> copy.replyTo().replyEncoded(reply));
+        }
+
+        void returnForRetry(String reason) {
+            end().forEach(copy -> copy.replyTo().requestRetry(copy, copy.label() + " " + reason));
+        }
+
+        private List<RequestDelivery> end() {
+            bySource.remove(id.source(), this);
+            answered.remove(this);
+            queue.removeKeyed(this);
+            List<RequestDelivery> waiting = List.copyOf(copies);
+            copies.clear();
+            return waiting;
+        }
+    }
+}
