@@ -1,15 +1,21 @@
 package dev.muster.runtime.generator;
 
+import java.time.Duration;
 import java.util.List;
 
 /**
  * What a handler does with an input.
  *
  * @param events the number of events that a write of an event-sourced entity stores
+ * @param duration how long the handler blocks
  */
-record Action(Outcome outcome, int events, List<FollowUp> followUps, Trouble trouble) {
+record Action(Outcome outcome, int events, List<FollowUp> followUps, Trouble trouble, Duration duration) {
     static final Action READ = new Action(Outcome.READ, 0, List.of(), Trouble.NONE);
     static final Action WRITE = new Action(Outcome.WRITE, 1, List.of(), Trouble.NONE);
+
+    Action(Outcome outcome, int events, List<FollowUp> followUps, Trouble trouble) {
+        this(outcome, events, followUps, trouble, Duration.ZERO);
+    }
 
     enum Outcome {
         WRITE,

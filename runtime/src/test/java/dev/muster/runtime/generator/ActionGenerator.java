@@ -62,7 +62,7 @@ final class ActionGenerator {
     /** Returns an action that writes or rejects and has few follow-ups, for a workflow step or a consumer. */
     Action stepAction(boolean mayReject) {
         Outcome outcome = mayReject && sometimes(Feature.REJECTIONS, 0.25) ? Outcome.REJECT : Outcome.WRITE;
-        return new Action(outcome, 1, List.of(), handlerTrouble(outcome, true));
+        return new Action(outcome, 1, List.of(), handlerTrouble(outcome, true), handlerDuration());
     }
 
     private Action action(int depth) {
@@ -73,11 +73,30 @@ final class ActionGenerator {
                 addFollowUp(followUps, outcome == Outcome.WRITE, depth + 1);
             }
         }
+        if (outcome == Outcome.DEFER) {
+            followUps.add(completion());
+        }
         // The model recognizes a write without events by the message or reminder that it stores.
         boolean isRecognizable = followUps.stream().anyMatch(FollowUp.Send.class::isInstance)
                 || (!followUps.isEmpty() && followUps.get(followUps.size() - 1) instanceof FollowUp.Remind);
         int events = isRecognizable && chance(0.3) ? 0 : pick(List.of(1, 1, 1, 2, 3));
-        return new Action(outcome, events, followUps, handlerTrouble(outcome, true));
+        return new Action(outcome, events, followUps, handlerTrouble(outcome, true), handlerDuration());
+    }
+
+    private Duration handlerDuration() {
+        return sometimes(Feature.SLOW_HANDLERS, 0.15) ? Duration.ofMillis(between(2000, 12_000)) : Duration.ZERO;
+    }
+
+    private FollowUp completion() {
+        boolean isBulky = has(Feature.FULL_OUTBOX) && bulkyMessagesLeft-- > 0;
+        Action sending = new Action(
+                Outcome.WRITE, 1, List.of(new FollowUp.Send(address(), Action.WRITE, null, isBulky)), Trouble.NONE);
+        Action action = pick(List.of(Action.READ, Action.WRITE, sending));
+        return new FollowUp.Completion(
+                Duration.ofMillis(pick(List.of(20, 3000, 8000, 40_000))),
+                chance(0.5),
+                action.outcome() == Outcome.WRITE && chance(0.5),
+                action);
     }
 
     private Outcome outcome() {
@@ -85,7 +104,7 @@ final class ActionGenerator {
             return Outcome.ERASE;
         } else if (sometimes(Feature.REJECTIONS, 0.1)) {
             return Outcome.REJECT;
-        } else if (sometimes(Feature.DEFERRED_REPLIES, 0.12)) {
+        } else if (sometimes(Feature.DEFERRED_REPLIES, 0.2)) {
             return Outcome.DEFER;
         }
         return chance(0.12) ? Outcome.READ : Outcome.WRITE;

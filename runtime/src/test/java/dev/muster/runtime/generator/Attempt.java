@@ -26,6 +26,16 @@ final class Attempt {
     boolean isCommitted;
     boolean hasRunAfterCommit;
 
+    /** The entity instance that ran the handler. */
+    @Nullable
+    Object instance;
+
+    /** Whether the handler has deferred its reply. */
+    boolean isDeferred;
+
+    /** Whether a later handler has given the deferred reply. */
+    boolean isAnswered;
+
     Attempt(int number, Input input, Outcome outcome, Instant time, int generation, @Nullable Site failingSite) {
         this.number = number;
         this.input = input;

@@ -28,6 +28,15 @@ final class EntityModel {
     /** The latest input that took effect, for each {@link Input#orderedWith}. */
     final Map<Object, Input> lastCommittedInput = new HashMap<>();
 
+    /** The messages by their number in the outbox. */
+    final Map<Long, Input> sentByNumber = new HashMap<>();
+
+    /** When the entity's code last threw. */
+    Instant lastFailure = Instant.MIN;
+
+    /** The number of the latest pipe that {@code onActivate} has started, or -1. */
+    int lastActivationPipe = -1;
+
     int generation;
 
     @Nullable

@@ -47,7 +47,14 @@ public enum Feature {
     CONSUMERS(0.15),
     RELEASES(0.3),
     RESTARTS(0.25),
-    INJECTED_FAULTS(0.7);
+    INJECTED_FAULTS(0.7),
+    /** Handlers block for longer than a caller or a sender waits before it resends. */
+    SLOW_HANDLERS(0.2),
+    /** Entities update their state in place. */
+    MUTABLE_STATE(0.4),
+    ACTIVATION_PIPES(0.2),
+    /** An operator retries and discards overdue messages and reminders. */
+    MESSAGE_OPERATOR(0.3);
 
     private final double probability;
 
@@ -59,15 +66,7 @@ public enum Feature {
     static boolean areLossless(Set<Feature> features) {
         return Collections.disjoint(
                 features,
-                List.of(
-                        INJECTED_FAULTS,
-                        RESTARTS,
-                        RELEASES,
-                        FAILING_CODE,
-                        BROKEN_CODE,
-                        FAILING_RECOVERY,
-                        FULL_OUTBOX,
-                        DEFERRED_REPLIES));
+                List.of(INJECTED_FAULTS, RESTARTS, RELEASES, FAILING_CODE, BROKEN_CODE, FAILING_RECOVERY, FULL_OUTBOX));
     }
 
     static Set<Feature> select(RandomGenerator random) {

@@ -22,6 +22,9 @@ sealed interface FollowUp {
 
     record Tell(Address to, Action action) implements FollowUp {}
 
+    /** The work of a deferring handler: a timer or a pipe whose handler performs the action and gives the reply. */
+    record Completion(Duration delay, boolean isPiped, boolean repliesAfterCommit, Action action) implements FollowUp {}
+
     record Timer(Duration delay, Action action) implements FollowUp {}
 
     record Pipe(Duration delay, Action action) implements FollowUp {}

@@ -22,6 +22,7 @@ public final class GeneratedApplication implements GeneratedScenario {
     private final Model model;
     private final WorkflowModel workflows;
     private final ConsumerModel consumers;
+    private final MessageOperator operator;
     private final long keptEvents;
     private final Workload.Releases releases;
 
@@ -29,11 +30,12 @@ public final class GeneratedApplication implements GeneratedScenario {
     public GeneratedApplication(long seed) {
         SplittableRandom source = new SplittableRandom(~seed);
         features = Feature.select(source);
-        model = new Model(features.contains(Feature.ERRORS));
+        model = new Model(features);
         random = new ActionGenerator(source.split(), features);
         // These models draw numbers while faults strike. Separate sources keep the workload the same during shrinking.
         workflows = new WorkflowModel(model, new ActionGenerator(source.split(), random));
         consumers = new ConsumerModel(model, new ActionGenerator(source.split(), random));
+        operator = new MessageOperator(model, new ActionGenerator(source.split(), random));
         keptEvents = random.has(Feature.FEW_KEPT_EVENTS) ? random.between(0, 4) : Long.MAX_VALUE;
         releases = new Workload.Releases(release(false), release(true), keptEvents);
     }
@@ -56,13 +58,14 @@ public final class GeneratedApplication implements GeneratedScenario {
         cluster.trace().addNote("test", () -> "enables " + features);
         StoreWatcher store = new StoreWatcher(model, workflows);
         app.invariant("model", () -> {
+            model.causes().pollInjectedFaults();
             store.poll();
             model.throwIfViolated();
         });
         LogWatcher log =
                 LogWatcher.install(text -> model.require(false, "Muster must not log an internal error", text));
         try {
-            new Workload(app, model, workflows, consumers, store, random, releases).run();
+            new Workload(app, model, workflows, consumers, store, operator, random, releases).run();
             model.throwIfViolated();
         } finally {
             log.uninstall();

@@ -45,12 +45,35 @@ final class Input {
     int commits;
     int troubleStrikes;
 
+    /** How often the workload has called {@code once}, and how many repeated attempts those calls have caused. */
+    int calls;
+
+    int repeatsByCaller;
+
+    /** Whether an operator's command to discard the input may have taken effect, and whether it was confirmed. */
+    boolean mayBeDiscarded;
+
+    boolean isDiscarded;
+
+    /** The entity instance that started this timer or pipe. */
+    @Nullable
+    Object startedBy;
+
+    /** Gives a deferred reply, if this input completes one. */
+    @Nullable
+    Runnable deferredReply;
+
+    boolean repliesAfterCommit;
+
     /** Whether the caller received a failure which promises that the request has no effect. */
     boolean isRefused;
 
     Instant due = Instant.MIN;
     String reminderName = "";
     boolean isRepeating;
+
+    /** Whether this compensates a workflow step, and is therefore sent again after a rejection. */
+    boolean isCompensation;
 
     /** The input for the sender's reply or rejection handler, if this is a message that has one. */
     @Nullable
@@ -78,7 +101,12 @@ final class Input {
      * Returns whether the input has committed, or has had an attempt that may have ended it without a visible write.
      */
     boolean mayBeFinished() {
-        return commits > 0 || attempts.stream().anyMatch(attempt -> !attempt.isDoomed() && !attempt.changesState());
+        return commits > 0
+                || mayBeDiscarded
+                || attempts.stream()
+                        .anyMatch(attempt -> !attempt.isDoomed()
+                                && !attempt.changesState()
+                                && (!attempt.isDeferred || attempt.isAnswered));
     }
 
     Instant lastAttemptOr(Instant earliest) {

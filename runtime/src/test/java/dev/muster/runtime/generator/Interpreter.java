@@ -16,33 +16,29 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /** The handlers of one instance of a generated entity. They perform actions and report each attempt to the model. */
 final class Interpreter {
-    /** The reply to a deferred request. Any other reply is the number of the attempt that gave it. */
-    static final int DEFERRED_REPLY = -1;
 
     static final String REJECTION_PREFIX = "rejected by attempt ";
     static final byte[] NO_PADDING = {};
 
     private static final byte[] BULKY_PADDING = new byte[430_000];
     private static final int REMINDER_REPETITIONS = 3;
-    private static final int MAX_DEFERRALS = 3;
 
     private final Model model;
     private final WorkflowModel workflows;
     private final Host host;
-    private final Waiting<Integer> waiting = new Waiting<>();
 
     /** The event of a generated entity. */
     public record Mark(int attempt) {}
 
     /** The state of a generated entity: all of its marks. */
     public record Ledger(List<Integer> attempts) {
-        static final Ledger EMPTY = new Ledger(List.of());
 
-        Ledger with(Mark mark) {
-            List<Integer> extended = new ArrayList<>(attempts);
+        Ledger with(Mark mark, boolean isInPlace) {
+            List<Integer> extended = isInPlace ? attempts : new ArrayList<>(attempts);
             extended.add(mark.attempt());
             return new Ledger(extended);
         }
@@ -67,8 +63,7 @@ final class Interpreter {
 
         <R> Effect<R> refuse(String reason);
 
-        /** Defers the reply, and starts a timer that calls {@link #replyToDeferred}. */
-        Effect<Integer> defer(Waiting<Integer> waiting, Duration delay);
+        Effect<Integer> defer(Waiting<Integer> waiting);
 
         <E extends Entity<E>> EntityRef<E> reference(Class<E> type, String id);
 
@@ -87,16 +82,24 @@ final class Interpreter {
 
     Effect<Integer> onRequest(InputRequest request) {
         Attempt attempt = begin(model.input(request.input()));
-        if (attempt.outcome == Outcome.DEFER && attempt.input.attempts.size() <= MAX_DEFERRALS) {
-            failIfPlanned(attempt, Site.HANDLER, RarePath.HANDLER_THREW);
-            return host.defer(waiting, Duration.ofMillis(attempt.number % 2 == 0 ? 20 : 3000));
-        }
-        return perform(attempt, attempt.outcome == Outcome.DEFER ? DEFERRED_REPLY : attempt.number);
+        return attempt.outcome == Outcome.DEFER ? defer(attempt) : perform(attempt, attempt.number);
     }
 
-    Effect<Void> replyToDeferred() {
-        waiting.replyAll(DEFERRED_REPLY);
-        return host.answer(null);
+    private Effect<Integer> defer(Attempt attempt) {
+        FollowUp.Completion work =
+                (FollowUp.Completion) attempt.input.action.followUps().get(0);
+        Waiting<Integer> waiting = new Waiting<>();
+        Input completion = work.isPiped()
+                ? startPipe(attempt, work.delay(), work.action())
+                : startTimer(attempt, work.delay(), work.action());
+        completion.repliesAfterCommit = work.repliesAfterCommit();
+        completion.deferredReply = () -> {
+            attempt.isAnswered = true;
+            waiting.replyAll(attempt.number);
+        };
+        attempt.isDeferred = attempt.input.channel.storesReply() || attempt.input.channel == Channel.ASK;
+        endHandler(attempt);
+        return host.defer(waiting);
     }
 
     Effect<Void> onReply(InputRequest request, int reply) {
@@ -119,30 +122,43 @@ final class Interpreter {
         } else {
             failIfPlanned(attempt, Site.APPLY, RarePath.APPLY_THREW);
         }
-        return ledger.with(mark);
+        return ledger.with(mark, model.has(Feature.MUTABLE_STATE));
     }
 
     void onActivate() {
         model.onActivate(host.address(), host.ledger());
+        if (model.takeActivationPipe()) {
+            model.entity(host.address()).lastActivationPipe =
+                    startPipe(null, Duration.ofSeconds(4), Action.WRITE).number;
+        }
     }
 
     private Attempt begin(Input input) {
-        return model.beginAttempt(host.address(), input, host.ledger());
+        return model.beginAttempt(host.address(), input, host.ledger(), this);
     }
 
     private <R> Effect<R> perform(Attempt attempt, R reply) {
+        if (attempt.input.deferredReply != null && !attempt.input.repliesAfterCommit) {
+            attempt.input.deferredReply.run();
+        }
         Effect<R> effect = switch (attempt.outcome) {
             case REJECT -> host.refuse(REJECTION_PREFIX + attempt.number);
-            case READ, DEFER -> {
+            case DEFER -> host.answer(reply);
+            case READ -> {
                 attempt.input.action.followUps().forEach(followUp -> requestUnstored(attempt, followUp));
                 yield host.answer(reply);
             }
             case WRITE -> finish(attempt, write(attempt), reply);
             case ERASE -> finish(attempt, host.erase(), reply);
         };
-        // Throwing last checks that everything the handler has requested is discarded.
-        failIfPlanned(attempt, Site.HANDLER, RarePath.HANDLER_THREW);
+        endHandler(attempt);
         return effect;
+    }
+
+    /** Blocks and throws as planned. Throwing last checks that everything the handler has requested is discarded. */
+    private void endHandler(Attempt attempt) {
+        model.blockIfPlanned(attempt);
+        failIfPlanned(attempt, Site.HANDLER, RarePath.HANDLER_THREW);
     }
 
     private Persisted<Ledger> write(Attempt attempt) {
@@ -151,6 +167,9 @@ final class Interpreter {
         Persisted<Ledger> write = host.write(new Mark(attempt.number), events);
         for (FollowUp followUp : input.action.followUps()) {
             write = attach(attempt, write, followUp);
+        }
+        if (input.repliesAfterCommit) {
+            write = write.thenRun(state -> input.deferredReply.run());
         }
         return input.isRepeating && input.commits + 1 >= REMINDER_REPETITIONS
                 ? attach(attempt, write, new FollowUp.CancelReminder(input.reminderName))
@@ -215,20 +234,33 @@ final class Interpreter {
                 host.reference(Stateful.class, tell.to().id()).tell(Stateful.run(input));
             }
         } else if (followUp instanceof FollowUp.Timer timer) {
-            Input input = model.newInput(Channel.TIMER, host.address(), timer.action(), attempt);
-            input.due = attempt.time.plus(timer.delay());
-            host.startTimer(input, timer.delay());
+            startTimer(attempt, timer.delay(), timer.action());
         } else if (followUp instanceof FollowUp.Pipe pipe) {
-            Input input = model.newInput(Channel.PIPE, host.address(), pipe.action(), attempt);
-            host.startPipe(model.completeAfter(pipe.delay(), input));
+            startPipe(attempt, pipe.delay(), pipe.action());
         } else {
             throw new AssertionError("unhandled " + followUp);
         }
     }
 
+    private Input startTimer(Attempt cause, Duration delay, Action action) {
+        Input input = model.newInput(Channel.TIMER, host.address(), action, cause);
+        input.due = cause.time.plus(delay);
+        input.startedBy = this;
+        host.startTimer(input, delay);
+        return input;
+    }
+
+    private Input startPipe(@Nullable Attempt cause, Duration delay, Action action) {
+        Input input = model.newInput(Channel.PIPE, host.address(), action, cause);
+        input.startedBy = this;
+        host.startPipe(model.completeAfter(delay, input));
+        return input;
+    }
+
     private void failIfPlanned(Attempt attempt, Site site, RarePath path) {
         if (attempt.failingSite == site) {
             model.count(path);
+            model.entity(attempt.input.target).lastFailure = model.now();
             model.throwPlannedFailure();
         }
     }

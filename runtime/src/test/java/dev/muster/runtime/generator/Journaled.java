@@ -10,6 +10,7 @@ import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.concurrent.CompletionStage;
 
@@ -35,14 +36,12 @@ final class Journaled extends EventSourcedEntity<Journaled, Ledger, Mark> {
         }
     }
 
-    public record ReplyToDeferred() implements Request<Journaled, Void> {}
-
     Journaled(Model model, WorkflowModel workflows, int version) {
-        super(Ledger.EMPTY);
+        super(new Ledger(new ArrayList<>()));
         interpreter = new Interpreter(model, workflows, new Access());
         on(Run.class, interpreter::onRequest);
         on(Call.class, interpreter::onRequest);
-        on(ReplyToDeferred.class, request -> interpreter.replyToDeferred());
+
         onReply(Journaled.Call.class, interpreter::onReply);
         onReply(Stateful.Call.class, interpreter::onReply);
         onRejected(Journaled.Call.class, interpreter::onRejected);
@@ -96,8 +95,7 @@ final class Journaled extends EventSourcedEntity<Journaled, Ledger, Mark> {
         }
 
         @Override
-        public Effect<Integer> defer(Waiting<Integer> waiting, Duration delay) {
-            timers().after("deferred", delay, new ReplyToDeferred());
+        public Effect<Integer> defer(Waiting<Integer> waiting) {
             return replyLater(waiting);
         }
 

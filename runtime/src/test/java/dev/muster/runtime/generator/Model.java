@@ -32,18 +32,58 @@ final class Model {
     private final List<Attempt> attempts = new ArrayList<>();
     private final Map<Address, EntityModel> entities = new LinkedHashMap<>();
     private final Set<RarePath> reachedPaths = EnumSet.noneOf(RarePath.class);
-    private final boolean throwsErrors;
+    private final Set<Feature> features;
+    private final Causes causes = new Causes(this);
     private SimulatedCluster cluster;
     private @Nullable String violation;
     private boolean isRepaired;
     private int recoveryFailuresLeft;
 
-    Model(boolean throwsErrors) {
-        this.throwsErrors = throwsErrors;
+    private int activationPipesLeft = 8;
+    private boolean isAnyHandlerBlocked;
+    private Duration blockedTime = Duration.ZERO;
+
+    Model(Set<Feature> features) {
+        this.features = features;
+    }
+
+    boolean has(Feature feature) {
+        return features.contains(feature);
+    }
+
+    Causes causes() {
+        return causes;
+    }
+
+    boolean takeActivationPipe() {
+        return has(Feature.ACTIVATION_PIPES) && !isRepaired && activationPipesLeft-- > 0;
+    }
+
+    /** Lets virtual time pass in a handler. The kit has one stack, so only one handler blocks at a time. */
+    void blockIfPlanned(Attempt attempt) {
+        Duration duration = attempt.input.action.duration();
+        if (duration.isZero() || isAnyHandlerBlocked || attempt.input.attempts.size() > 1) {
+            return;
+        }
+        countIf(attempt.isDoomed(), RarePath.SLOW_HANDLER_THREW);
+        blockedTime = blockedTime.plus(duration);
+        CompletableFuture<Boolean> end = cluster.scheduler().newFuture();
+        cluster.scheduler().runAfter(duration.toNanos(), () -> end.complete(true));
+        isAnyHandlerBlocked = true;
+        try {
+            end.join();
+        } finally {
+            isAnyHandlerBlocked = false;
+        }
+    }
+
+    /** Returns for how long all handlers together have blocked. */
+    Duration blockedTime() {
+        return blockedTime;
     }
 
     void throwPlannedFailure() {
-        if (throwsErrors) {
+        if (has(Feature.ERRORS)) {
             throw new NoClassDefFoundError("planned failure");
         }
         throw new PlannedFailure();
@@ -205,11 +245,19 @@ final class Model {
     }
 
     /** Checks that an input may reach its handler now, and decides what the handler does. */
-    Attempt beginAttempt(Address address, Input input, Ledger state) {
+    Attempt beginAttempt(Address address, Input input, Ledger state, Object instance) {
         EntityModel entity = entity(address);
         require(input.target.equals(address), "An input must reach its own entity", input, address);
         requireCurrent(entity, state);
         requireDeliverable(entity, input);
+        boolean mayOutliveInstance = input.channel == Channel.PIPE
+                && input.number >= entity.lastActivationPipe
+                && (input.cause == null || !input.cause.isDeferred);
+        require(
+                input.startedBy == null || input.startedBy == instance || mayOutliveInstance,
+                "A timer, or a pipe that is started again, must end with its instance",
+                input);
+        require(!input.isDiscarded || input.channel != Channel.REMINDER, "A discarded reminder must not fire", input);
 
         Trouble trouble = input.action.trouble();
         Site site = trouble.strikes(input.troubleStrikes, isRepaired) ? trouble.site() : null;
@@ -218,6 +266,11 @@ final class Model {
                 ? new Attempt(attempts.size(), input, Outcome.REJECT, now(), entity.generation, null)
                 : new Attempt(attempts.size(), input, input.action.outcome(), now(), entity.generation, site);
         countIf(!input.attempts.isEmpty() && !input.isRepeating, RarePath.ATTEMPT_REPEATED);
+        attempt.instance = instance;
+        if (!input.attempts.isEmpty()) {
+            Attempt previous = input.attempts.get(input.attempts.size() - 1);
+            require(causes.explainRepeat(previous, attempt), "A handler must not run again without a cause", previous);
+        }
         attempts.add(attempt);
         input.attempts.add(attempt);
         entity.lastAttempt = attempt;
@@ -310,7 +363,7 @@ final class Model {
         int scope = input.channel == Channel.ONCE ? attempt.generation : 0;
         Attempt earlier = input.finalAttemptByGeneration.getOrDefault(scope, attempt);
         require(earlier.equals(attempt), "An input must have only one outcome", attempt, earlier);
-        // An erasure stores no reply, so a request that is resent erases again.
+        // An erasure stores no reply. Causes decides whether it may be repeated.
         if (!input.isRepeating && !(attempt.outcome == Outcome.ERASE && input.channel.storesReply())) {
             input.finalAttemptByGeneration.put(scope, attempt);
         }
@@ -345,12 +398,10 @@ final class Model {
 
     /** Checks the reply that a caller or a sender has received. */
     void onReply(Input input, int reply) {
-        if (reply == Interpreter.DEFERRED_REPLY) {
-            require(input.action.outcome() == Outcome.DEFER, "A reply must belong to its request", input, reply);
-            count(RarePath.DEFERRED_REPLY);
-            return;
-        }
         Attempt attempt = attempt(reply);
+        require(!attempt.isDeferred || attempt.isAnswered, "A deferred reply must wait for its handler", attempt);
+        countIf(attempt.isDeferred, RarePath.DEFERRED_REPLY);
+        countIf(attempt.isDeferred && now().isAfter(attempt.time.plusSeconds(7)), RarePath.DEFERRED_BEYOND_RESEND);
         require(attempt.input.equals(input), "A reply must belong to its request", input, attempt);
         require(
                 attempt.changesState() ? attempt.isCommitted : !attempt.isDoomed(),
@@ -365,8 +416,16 @@ final class Model {
             Attempt attempt = attempt(Integer.parseInt(reason.substring(Interpreter.REJECTION_PREFIX.length())));
             require(attempt.input.equals(input), "A rejection must belong to its request", input, attempt);
             requireOnlyOutcome(attempt);
+        } else if (reason.equals("discarded by an operator")) {
+            require(input.mayBeDiscarded, "Only an operator may discard a message", input);
         } else {
-            require(input.channel == Channel.MESSAGE && input.erases(), "Muster must not reject this", input, reason);
+            require(
+                    input.channel == Channel.MESSAGE
+                            && input.erases()
+                            && !entity(input.target).sent.isEmpty(),
+                    "Muster must not reject this",
+                    input,
+                    reason);
             count(RarePath.ERASURE_DEADLOCK_REJECTED);
         }
     }
@@ -384,7 +443,6 @@ final class Model {
             for (Input reminder : entity.reminders.values()) {
                 require(
                         reminder.mayBeFinished()
-                                || reminder.erases()
                                 || reminder.lastAttemptOr(reminder.due).isAfter(limit),
                         "A due reminder must keep firing",
                         reminder);
@@ -414,7 +472,7 @@ final class Model {
         List<Input> unfinished = new ArrayList<>();
         for (EntityModel entity : entities.values()) {
             entity.reminders.values().stream()
-                    .filter(reminder -> reminder.isRepeating || !reminder.mayBeFinished())
+                    .filter(reminder -> reminder.isRepeating ? !reminder.mayBeDiscarded : !reminder.mayBeFinished())
                     .forEach(unfinished::add);
             for (List<Input> queue : entity.sent.values()) {
                 for (Input message : queue) {
@@ -433,6 +491,7 @@ final class Model {
     private static boolean isResponseFinished(EntityModel sender, Input message, Input response) {
         boolean erasesSender = response.erases() || (message.erases() && message.target.equals(sender.address));
         return response.mayBeFinished()
+                || message.mayBeDiscarded
                 || (erasesSender && Objects.requireNonNull(message.cause).generation < sender.generation);
     }
 
@@ -442,15 +501,29 @@ final class Model {
         for (Input input : inputs) {
             Attempt cause = input.cause;
             boolean wasSent = cause == null || cause.isCommitted || !cause.changesState();
-            boolean wasErased = cause != null && cause.generation < entity(input.target).generation;
+            boolean wasErased = (cause == null ? 0 : cause.generation) < entity(input.target).generation;
             boolean mustArrive = switch (input.channel) {
-                case ASK, TELL -> wasSent;
+                case ASK, TELL -> wasSent && !mayHaveExpired(input);
                 case PIPE -> wasSent && !wasErased;
                 case TIMER -> wasSent && !wasErased && !mayEvict;
                 default -> false;
             };
-            require(!mustArrive || input.mayBeFinished(), "Nothing may be lost when nothing fails", input);
+            require(
+                    !mustArrive
+                            || input.mayBeFinished()
+                            || input.attempts.stream().anyMatch(attempt -> attempt.isDeferred),
+                    "Nothing may be lost when nothing fails",
+                    input);
         }
+    }
+
+    /** A request that is queued behind an erasure expires if the erasure has to wait for a slow receiver. */
+    private boolean mayHaveExpired(Input input) {
+        return (!blockedTime.isZero() || attempts.stream().anyMatch(attempt -> attempt.isDeferred))
+                && attempts.stream()
+                        .anyMatch(attempt -> attempt.input.target.equals(input.target)
+                                && attempt.changesState()
+                                && !attempt.isCommitted);
     }
 
     /** Returns whether user code threw so recently that the entity may be in its restart backoff. */

@@ -10,6 +10,7 @@ import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.concurrent.CompletionStage;
 
 /** A generated durable entity. Its {@link Interpreter} decides what it does. */
@@ -34,14 +35,12 @@ final class Stateful extends DurableEntity<Stateful, Ledger> {
         }
     }
 
-    public record ReplyToDeferred() implements Request<Stateful, Void> {}
-
     Stateful(Model model, WorkflowModel workflows) {
-        super(Ledger.EMPTY);
+        super(new Ledger(new ArrayList<>()));
         interpreter = new Interpreter(model, workflows, new Access());
         on(Run.class, interpreter::onRequest);
         on(Call.class, interpreter::onRequest);
-        on(ReplyToDeferred.class, request -> interpreter.replyToDeferred());
+
         onReply(Journaled.Call.class, interpreter::onReply);
         onReply(Stateful.Call.class, interpreter::onReply);
         onRejected(Journaled.Call.class, interpreter::onRejected);
@@ -89,8 +88,7 @@ final class Stateful extends DurableEntity<Stateful, Ledger> {
         }
 
         @Override
-        public Effect<Integer> defer(Waiting<Integer> waiting, Duration delay) {
-            timers().after("deferred", delay, new ReplyToDeferred());
+        public Effect<Integer> defer(Waiting<Integer> waiting) {
             return replyLater(waiting);
         }
 

@@ -116,6 +116,9 @@ final class StoreWatcher {
             Attempt cause = Objects.requireNonNull(model.input(stored.input()).cause);
             model.countIf(!cause.isCommitted, RarePath.WRITE_WITHOUT_EVENTS);
             model.onCommit(cause);
+            if (entry instanceof DeliveryEntry.OutgoingMessage message) {
+                model.entity(cause.input.target).sentByNumber.put(message.number(), model.input(stored.input()));
+            }
         }
     }
 
@@ -131,6 +134,11 @@ final class StoreWatcher {
             entity.marks.add(last);
         }
         model.require(marks.equals(entity.marks), "A write must extend the stored state", entity.address, marks);
+        if (model.has(Feature.MESSAGE_OPERATOR)) {
+            stored.deliveryState().entries().stream()
+                    .filter(DeliveryEntry.OutgoingMessage.class::isInstance)
+                    .forEach(this::readDeliveryEntry);
+        }
     }
 
     private void readWorkflow(String id, StoredData data) {

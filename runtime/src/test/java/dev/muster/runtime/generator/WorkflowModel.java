@@ -68,6 +68,10 @@ final class WorkflowModel {
         runs.stream().filter(run -> run.id.equals(id)).forEach(run -> run.mayHaveSkipped = true);
     }
 
+    boolean wasErased(String id) {
+        return erasedIds.contains(id);
+    }
+
     void onUndoRequested(String id) {
         undoRequestedIds.add(id);
     }
@@ -89,6 +93,7 @@ final class WorkflowModel {
         }
         SagaProgress before = run.progress;
         run.progress = state.progress();
+        run.onProgress(before, undoRequestedIds.contains(id));
         model.countIf(run.progress.isStuck(), RarePath.WORKFLOW_STUCK);
 
         if (before.isFinished()) {

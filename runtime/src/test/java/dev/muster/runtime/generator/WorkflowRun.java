@@ -7,6 +7,7 @@ import dev.muster.runtime.generator.Flow.Plan;
 import dev.muster.runtime.generator.Input.Channel;
 import dev.muster.runtime.generator.WorkflowSpec.Step;
 import dev.muster.runtime.generator.WorkflowSpec.StepKind;
+import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
@@ -29,6 +30,7 @@ final class WorkflowRun {
 
     SagaProgress progress = SagaProgress.NOT_STARTED;
     boolean isSignalAcknowledged;
+    int signalsSent;
 
     /** Whether an operator may have skipped a step, after which the rules of a saga no longer hold. */
     boolean mayHaveSkipped;
@@ -43,6 +45,7 @@ final class WorkflowRun {
     private final @Nullable Step removedStep;
     private final List<StepScript> scripts = new ArrayList<>();
     private final Set<String> usedKeys;
+    private Instant stepStart = Instant.EPOCH;
 
     /** How the external service treats the first calls of a step. */
     private enum CallFailure {
@@ -58,6 +61,8 @@ final class WorkflowRun {
         final Trouble trouble;
         int troubleStrikes;
         int refusalsLeft;
+        int failures;
+        boolean hasRefused;
 
         StepScript(ActionGenerator random) {
             refusalsLeft = random.sometimes(Feature.REJECTIONS, 0.2) ? 1 : 0;
@@ -117,6 +122,7 @@ final class WorkflowRun {
     void failIfPlanned(Step step, Site site) {
         StepScript script = scripts.get(step.index());
         if (script.trouble.site() == site && script.trouble.strikes(script.troubleStrikes++, model.isRepaired())) {
+            script.failures++;
             lastFailure = model.now();
             lastFailureTurn = progress.turn();
             model.throwPlannedFailure();
@@ -130,13 +136,16 @@ final class WorkflowRun {
     /** Returns whether the step function changes its mind, once, after a call that may have succeeded. */
     boolean refusesRepeatedCall(Step step) {
         StepScript script = scripts.get(step.index());
-        return script.forward.calls > 0 && script.refusalsLeft-- > 0;
+        boolean refuses = script.forward.calls > 0 && script.refusalsLeft-- > 0;
+        script.hasRefused |= refuses;
+        return refuses;
     }
 
     Input inputOf(Step step, boolean isUndo) {
         Operation operation = operationOf(step, isUndo);
         if (operation.input == null) {
             operation.input = model.newInput(Channel.STEP, operation.target, operation.action, null);
+            operation.input.isCompensation = isUndo;
             operation.input.onFirstCommit = () -> onEffect(step, isUndo);
         }
         return operation.input;
@@ -151,6 +160,11 @@ final class WorkflowRun {
                 this,
                 step);
         operation.key = key;
+        model.require(
+                operation.calls <= operation.failingCalls || model.causes().hasFaultSince(stepStart) || mayHaveSkipped,
+                "A call must not be repeated without a cause",
+                this,
+                step);
         model.countIf(operation.calls > 0, RarePath.WORKFLOW_CALL_REPEATED);
         CallFailure failure = operation.calls++ < operation.failingCalls ? operation.callFailure : null;
         if (failure == CallFailure.THROWS) {
@@ -184,6 +198,86 @@ final class WorkflowRun {
         List<Integer> kept = new ArrayList<>(plan.kept());
         kept.add(step.index());
         return new Plan(number, kept);
+    }
+
+    /** Checks that an abort has a cause, and that a step ends promptly if nothing holds it up. */
+    void onProgress(SagaProgress before, boolean isUndoRequested) {
+        boolean hasMoved = before.phase() != progress.phase() || !before.step().equals(progress.step());
+        Duration elapsed = Duration.between(stepStart, model.now());
+        Step left = steps.stream()
+                .filter(step -> step.name().equals(before.step()))
+                .findAny()
+                .orElse(null);
+        if (left != null && before.phase() == SagaPhase.RUNNING && isUndisturbed(left)) {
+            Duration planned = model.blockedTime().plus(left.kind() == StepKind.PAUSE ? left.pause() : Duration.ZERO);
+            model.require(
+                    elapsed.compareTo(planned.plusSeconds(10)) < 0, "A step must end promptly", this, left, elapsed);
+        }
+        if (isAborted(progress) && !isAborted(before)) {
+            boolean isOverdue = left != null
+                    && left.deadline() != null
+                    && (elapsed.plusMillis(100).compareTo(left.deadline()) >= 0
+                            || model.causes().hasFaultSince(stepStart));
+            model.require(
+                    isUndoRequested
+                            || isOverdue
+                            || steps.stream()
+                                    .skip(left == null ? 0 : left.index())
+                                    .anyMatch(this::hasFailed),
+                    "A workflow must not abort without a cause",
+                    this,
+                    before,
+                    progress);
+        }
+        if (hasMoved) {
+            stepStart = model.now();
+        }
+    }
+
+    private static boolean isAborted(SagaProgress progress) {
+        return !progress.undoBecause().isEmpty()
+                || progress.phase() == SagaPhase.UNDOING
+                || progress.phase() == SagaPhase.UNDONE;
+    }
+
+    private boolean isUndisturbed(Step step) {
+        return !model.causes().hasFaultSince(stepStart)
+                && !step.equals(removedStep)
+                && lastFailure.equals(Instant.MIN)
+                && switch (step.kind()) {
+                    case SIGNAL -> false;
+                    case CALL -> operationOf(step, false).failingCalls == 0;
+                    case ASK ->
+                        !model.has(Feature.ERASURE)
+                                && model.entity(operationOf(step, false).target)
+                                        .lastFailure
+                                        .equals(Instant.MIN)
+                                && !model.has(Feature.FAILING_RECOVERY);
+                    case PAUSE, NOTHING -> true;
+                };
+    }
+
+    /** Returns whether a step was rejected or has used up its attempts. A restart uses none. */
+    private boolean hasFailed(Step step) {
+        StepScript script = scripts.get(step.index());
+        Operation forward = script.forward;
+        long lostResults = model.cluster().faults().injected().stream()
+                .filter(strike -> strike.kind() == InjectedFault.LOST_CALL_RESULT)
+                .count();
+        long failures = Math.min(forward.calls, forward.failingCalls + lostResults) + script.failures;
+        return switch (step.kind()) {
+            case ASK ->
+                forward.input != null
+                        && forward.input.attempts.stream().anyMatch(attempt -> attempt.outcome == Outcome.REJECT);
+            case CALL -> (forward.calls > 0 && refuses(step)) || script.hasRefused || failures >= step.attempts();
+            case NOTHING -> refuses(step);
+            case PAUSE, SIGNAL -> false;
+        };
+    }
+
+    /** Returns whether the run has had its signal, or no longer needs one. */
+    boolean mayRejectSignal() {
+        return signalsSent > 1 || mayHaveSkipped || isAborted(progress) || progress.isFinished();
     }
 
     private void onEffect(Step step, boolean isUndo) {

@@ -32,6 +32,10 @@ import java.util.function.Consumer;
  */
 final class Workload {
     private static final Duration MAX_TIME_TO_FINISH = Duration.ofHours(2);
+
+    /** Covers the longest chain of generated delays, and the pauses in which the workload looks for activity. */
+    private static final Duration MAX_TIME_WITHOUT_FAULTS = Duration.ofMinutes(15);
+
     private static final int CROWD_SIZE = 12;
 
     private final ApplicationKit app;
@@ -39,6 +43,7 @@ final class Workload {
     private final WorkflowModel workflows;
     private final ConsumerModel consumers;
     private final StoreWatcher store;
+    private final MessageOperator operator;
     private final ActionGenerator random;
     private final Releases releases;
     private final List<KeyedRequest> keyedRequests = new ArrayList<>();
@@ -59,6 +64,7 @@ final class Workload {
             WorkflowModel workflows,
             ConsumerModel consumers,
             StoreWatcher store,
+            MessageOperator operator,
             ActionGenerator random,
             Releases releases) {
         this.app = app;
@@ -66,6 +72,7 @@ final class Workload {
         this.workflows = workflows;
         this.consumers = consumers;
         this.store = store;
+        this.operator = operator;
         this.random = random;
         this.releases = releases;
     }
@@ -75,9 +82,12 @@ final class Workload {
         if (random.has(Feature.BROKEN_CODE)) {
             requireServiceDespiteBrokenCode();
         }
+        if (random.has(Feature.MESSAGE_OPERATOR)) {
+            operator.repairSome();
+        }
         model.repair();
         if (workflows.spec().removedStep() != null) {
-            app.switchTo(releases.first());
+            disturb(() -> app.switchTo(releases.first()));
         }
         finishAllWork();
         if (random.isLossless()) {
@@ -100,6 +110,9 @@ final class Workload {
             if (random.chance(pauseRate)) {
                 app.advance(random.delay());
             }
+            if (random.sometimes(Feature.MESSAGE_OPERATOR, 0.5)) {
+                operator.repairSome();
+            }
         }
         Step removedStep = workflows.spec().removedStep();
         if (removedStep != null) {
@@ -110,9 +123,15 @@ final class Workload {
         model.planRecoveryFailures(0);
     }
 
+    private void disturb(Runnable restart) {
+        model.causes().onFault();
+        restart.run();
+        model.causes().onFault();
+    }
+
     private void switchToReleaseWithout(Step step) {
         operateWorkflow(random.workflowId());
-        app.switchTo(releases.next());
+        disturb(() -> app.switchTo(releases.next()));
         for (String id : List.copyOf(workflows.ids())) {
             observe(app.entity(Flow.class, id).ask(Flow.status()), status -> {
                 if (status.step().equals(step.name())) {
@@ -130,9 +149,9 @@ final class Workload {
 
     private void performRandomOperation() {
         if (random.sometimes(Feature.RESTARTS, 0.1)) {
-            app.restart();
+            disturb(app::restart);
         } else if (random.sometimes(Feature.RELEASES, 0.05)) {
-            app.switchTo(releases.next());
+            disturb(() -> app.switchTo(releases.next()));
         } else if (random.sometimes(Feature.FAILING_RECOVERY, 0.15)) {
             model.planRecoveryFailures(random.between(1, 3));
         } else if (random.sometimes(Feature.FULL_INBOX, 0.12)) {
@@ -195,6 +214,7 @@ final class Workload {
         String id = input.target.id();
         int generation = model.entity(input.target).generation;
         Instant sent = app.now();
+        input.calls++;
         CompletionStage<Integer> result = input.target.isEventSourced()
                 ? app.entity(Journaled.class, id)
                         .once(key, request.firstTried())
@@ -204,14 +224,13 @@ final class Workload {
                 result,
                 reply -> {
                     onReply(input, reply);
-                    if (reply != Interpreter.DEFERRED_REPLY) {
-                        Attempt attempt = model.attempt(reply);
-                        model.countIf(attempt.time.isBefore(sent), RarePath.STORED_REPLY_RETURNED);
-                        model.require(
-                                attempt.generation >= generation || attempt.outcome == Outcome.ERASE,
-                                "An erased reply must not return",
-                                attempt);
-                    }
+
+                    Attempt attempt = model.attempt(reply);
+                    model.countIf(attempt.time.isBefore(sent), RarePath.STORED_REPLY_RETURNED);
+                    model.require(
+                            attempt.generation >= generation || attempt.outcome == Outcome.ERASE,
+                            "An erased reply must not return",
+                            attempt);
                 },
                 failure -> onFailure(input, failure));
     }
@@ -246,6 +265,7 @@ final class Workload {
             model.count(RarePath.ASK_TIMED_OUT);
         } else if (failure instanceof WriteFailed) {
             model.count(RarePath.WRITE_FAILED);
+            model.require(model.causes().hasFaultSince(Instant.EPOCH), "A write must not fail without a fault", input);
         } else {
             model.require(failure instanceof EntityFailed, "An ask must fail in a documented way", input, failure);
         }
@@ -282,10 +302,18 @@ final class Workload {
     }
 
     private void signal(WorkflowRun run) {
-        observe(app.entity(Flow.class, run.id).ask(new WorkflowSpec.Signal()), done -> {
-            model.count(RarePath.WORKFLOW_SIGNALED);
-            run.isSignalAcknowledged |= run.equals(workflows.storedRun(run.id));
-        });
+        run.signalsSent++;
+        observe(
+                app.entity(Flow.class, run.id).ask(new WorkflowSpec.Signal()),
+                done -> {
+                    model.count(RarePath.WORKFLOW_SIGNALED);
+                    run.isSignalAcknowledged |= run.equals(workflows.storedRun(run.id));
+                },
+                failure -> model.require(
+                        !(failure instanceof RequestRejected) || run.mayRejectSignal() || workflows.wasErased(run.id),
+                        "A signal must not be rejected without a cause",
+                        run,
+                        failure));
     }
 
     private <T> void observe(CompletionStage<T> result, Consumer<T> onReply) {
@@ -334,11 +362,13 @@ final class Workload {
 
     /** Reads an entity. The model compares its state when the handler runs. */
     private void requireRead(Address address) {
+        Duration blockedBefore = model.blockedTime();
         try {
             app.await(send(model.newInput(Channel.ASK, address, Action.READ, null)));
         } catch (CompletionException failure) {
             model.require(
-                    model.mayBeBackingOff(address, GeneratedApplication.MAX_RESTART_BACKOFF.multipliedBy(2)),
+                    !model.blockedTime().equals(blockedBefore)
+                            || model.mayBeBackingOff(address, GeneratedApplication.MAX_RESTART_BACKOFF.multipliedBy(2)),
                     "An entity must answer when there are no faults",
                     address,
                     failure.getCause());
@@ -346,7 +376,7 @@ final class Workload {
     }
 
     private void finishAllWork() {
-        Instant deadline = app.now().plus(MAX_TIME_TO_FINISH);
+        Instant deadline = app.now().plus(random.isLossless() ? MAX_TIME_WITHOUT_FAULTS : MAX_TIME_TO_FINISH);
         do {
             // Timers and pipes are not tracked, because they may be lost. This outlasts each of them.
             Duration pause = Duration.ofSeconds(101);
@@ -382,7 +412,7 @@ final class Workload {
                         && entity.activatedGeneration < entity.generation)
                 .toList();
         Instant restarted = app.now();
-        app.restart();
+        disturb(app::restart);
         app.advance(Duration.ofSeconds(30));
         for (EntityModel entity : model.entities()) {
             if (random.has(Feature.REMEMBERED) && !random.has(Feature.SMALL_CAPACITY) && !entity.marks.isEmpty()) {

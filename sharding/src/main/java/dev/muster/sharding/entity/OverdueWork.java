@@ -3,6 +3,7 @@ package dev.muster.sharding.entity;
 import dev.muster.sharding.codec.PerSystemExtensionId;
 import dev.muster.sharding.request.EntityName;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -25,6 +26,13 @@ public final class OverdueWork implements Extension {
 
     public static OverdueWork of(ClassicActorSystemProvider system) {
         return ID.get(system);
+    }
+
+    /** Returns the overdue work of a simulated node, which has no actor system of its own. */
+    public static OverdueWork ofShards(Collection<ShardHost> hosts) {
+        OverdueWork work = new OverdueWork();
+        hosts.forEach(work::register);
+        return work;
     }
 
     void register(ShardHost shard) {

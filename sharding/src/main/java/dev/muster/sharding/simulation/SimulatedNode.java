@@ -21,6 +21,7 @@ import dev.muster.sharding.entity.Activation;
 import dev.muster.sharding.entity.ClusterFeatures;
 import dev.muster.sharding.entity.EntityTypeContext;
 import dev.muster.sharding.entity.OutboxSender;
+import dev.muster.sharding.entity.OverdueWork;
 import dev.muster.sharding.request.AskRegistry;
 import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.PendingAsk;
@@ -186,6 +187,12 @@ public final class SimulatedNode
             }
         }
         return shards;
+    }
+
+    /** Returns what an operator can list and repair on this node. */
+    public OverdueWork overdueWork() {
+        return OverdueWork.ofShards(
+                startedShards().stream().flatMap(shard -> shard.host().stream()).toList());
     }
 
     Collection<SimulatedGateway> gateways() {

@@ -205,4 +205,8 @@ public final class SimulatedShard {
             }
         }
     }
+
+    Optional<ShardHost> host() {
+        return Optional.ofNullable(host);
+    }
 }

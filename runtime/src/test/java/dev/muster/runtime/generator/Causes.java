@@ -1,0 +1,100 @@
+package dev.muster.runtime.generator;
+
+import dev.muster.runtime.generator.Action.Outcome;
+import dev.muster.runtime.generator.Action.Site;
+import dev.muster.runtime.generator.Input.Channel;
+import java.time.Duration;
+import java.time.Instant;
+
+/** Decides whether something in the scenario explains that a handler runs again. */
+final class Causes {
+    /** How long a fault can still affect new work: a delayed message arrives, or a node comes back. */
+    private static final Duration AFTERMATH = Duration.ofSeconds(30);
+
+    private final Model model;
+    private int injectedFaults;
+    private Instant lastFault = Instant.MIN;
+
+    Causes(Model model) {
+        this.model = model;
+    }
+
+    /** Records a restart, a release or an injected fault. */
+    void onFault() {
+        lastFault = model.now();
+    }
+
+    void pollInjectedFaults() {
+        int count = model.cluster().faults().injected().size();
+        if (count > injectedFaults) {
+            injectedFaults = count;
+            onFault();
+        }
+    }
+
+    boolean hasFaultSince(Instant time) {
+        pollInjectedFaults();
+        return lastFault.plus(AFTERMATH).isAfter(time);
+    }
+
+    /** Returns whether the next attempt of an input has a cause. A further call of {@code once} explains only one. */
+    boolean explainRepeat(Attempt previous, Attempt next) {
+        Input input = next.input;
+        boolean isParked = previous.isDeferred && !previous.isDoomed();
+        if (isParked && input.channel.storesReply() && previous.instance == next.instance) {
+            return false;
+        }
+        if (mayBeBlocked(previous) || (isParked && mayHaveLeftMemory(previous))) {
+            return true;
+        }
+        return switch (input.channel) {
+            case ASK -> isParked && (mayBeEvicted() || (previous.isAnswered && model.has(Feature.FULL_OUTBOX)));
+            case TELL, TIMER, PIPE -> false;
+            case ONCE ->
+                hasFaultSince(previous.time)
+                        || ((previous.isDoomed()
+                                        || next.generation > previous.generation
+                                        || (isParked && mayBeEvicted()))
+                                && ++input.repeatsByCaller < input.calls);
+            case MESSAGE, STEP, CONSUMER, RESPONSE, REMINDER ->
+                previous.isDoomed()
+                        || (input.isCompensation && previous.outcome == Outcome.REJECT)
+                        || (input.isRepeating && previous.isCommitted)
+                        || hasFaultSince(previous.time)
+                        || hasLostErasureReply(previous);
+        };
+    }
+
+    /** A handler runs again after it has waited for an erasure or for room in the outbox. */
+    private boolean mayBeBlocked(Attempt attempt) {
+        boolean sends = attempt.input.action.followUps().stream()
+                .anyMatch(followUp -> followUp instanceof FollowUp.Send || followUp instanceof FollowUp.StartWorkflow);
+        boolean hasSmallOutbox = model.has(Feature.FULL_OUTBOX) || model.has(Feature.SHORT_REPLY_RETENTION);
+        return !attempt.isCommitted
+                && attempt.failingSite != Site.HANDLER
+                && (attempt.outcome == Outcome.ERASE || (attempt.outcome == Outcome.WRITE && sends && hasSmallOutbox));
+    }
+
+    /** A parked request is sent again if its entity moves, restarts or is erased. */
+    private boolean mayHaveLeftMemory(Attempt parked) {
+        EntityModel entity = model.entity(parked.input.target);
+        return hasFaultSince(parked.time)
+                || !entity.lastFailure.isBefore(parked.time)
+                || entity.generation > parked.generation;
+    }
+
+    private boolean mayBeEvicted() {
+        return model.has(Feature.SMALL_CAPACITY);
+    }
+
+    /** An erasure is repeated if its reply function fails, or if its sender fails for as long as the reply is kept. */
+    private boolean hasLostErasureReply(Attempt erasure) {
+        return erasure.outcome == Outcome.ERASE
+                && erasure.input.channel == Channel.MESSAGE
+                && (erasure.failingSite == Site.REPLY_FUNCTION
+                        || (model.now().isAfter(erasure.time.plusSeconds(90))
+                                && !model.entity(erasure.input.cause.input.target)
+                                        .lastFailure
+                                        .isBefore(erasure.time)));
+    }
+}
