@@ -9,6 +9,7 @@ import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
 import java.io.IOException;
 import java.time.Duration;
@@ -55,6 +56,27 @@ class CassandraStartChecksIT {
         }
     }
 
+    @Wire("Alarm")
+    static final class QuietAlarm extends EventSourcedEntity<QuietAlarm, Integer, QuietAlarm.Muted> {
+        record Muted() {}
+
+        record Mute() implements Request<QuietAlarm, Void> {}
+
+        record Erase() implements Request<QuietAlarm, Void> {}
+
+        QuietAlarm() {
+            super(0);
+            upcast(Alarm.Rung.class, rung -> new Muted());
+            on(Mute.class, mute -> persist(new Muted()).thenDone());
+            on(Erase.class, erase -> forget().thenDone());
+        }
+
+        @Override
+        protected Integer apply(Integer count, Muted muted) {
+            return count;
+        }
+    }
+
     @BeforeAll
     static void start() throws IOException, InterruptedException {
         OnCassandra.requireServer();
@@ -78,6 +100,26 @@ class CassandraStartChecksIT {
             session.execute("DELETE FROM start_checks.state WHERE persistence_id = 'muster settings|'");
         }
         assertRefused(both(4), "muster.shards = 8, but this node has 4 and would not find them");
+    }
+
+    @Test
+    void an_event_prevents_a_rollback_only_while_it_is_stored() {
+        Map<String, String> keyspace = Map.of("muster.persistence.cassandra.keyspace", "rollback_checks");
+        Node.Builder former = node(4).settings(keyspace).entity(Alarm.class, Alarm::new, PATIENT);
+        Node.Builder next = node(4).settings(keyspace).entity(QuietAlarm.class, QuietAlarm::new, PATIENT);
+        try (Node node = former.start()) {
+            node.entity(Alarm.class, "hall").await(new Alarm.Ring());
+        }
+        try (Node node = next.start()) {
+            node.entity(QuietAlarm.class, "bed").await(new QuietAlarm.Mute());
+        }
+        assertRefused(former, "the event Muted is stored");
+
+        try (Node node = next.start()) {
+            node.entity(QuietAlarm.class, "bed").await(new QuietAlarm.Erase());
+        }
+
+        former.start().close();
     }
 
     private static void assertRefused(Node.Builder node, String reason) {

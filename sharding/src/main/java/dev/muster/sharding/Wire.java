@@ -38,4 +38,15 @@ public @interface Wire {
      * {@link EventSourcedEntity#upcast} for events and {@link Entity#upcastRequest} for requests.
      */
     int version() default 1;
+
+    /**
+     * Returns the wire names of former components of this record whose stored values are to be ignored. A stored record
+     * that loses one component and gains another needs this declaration, because the change could also be a rename.
+     * The default is none. It has no effect on a component.
+     *
+     * <pre>{@code
+     * @Wire(dropped = "note") record Deposited(long cents, Instant at) {}
+     * }</pre>
+     */
+    String[] dropped() default {};
 }

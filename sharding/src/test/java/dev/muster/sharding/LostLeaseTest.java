@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.membership.NodeLease;
 import dev.muster.sharding.codec.ProtocolRegistry;
+import dev.muster.sharding.release.ApplicationStart;
 import dev.muster.sharding.release.ReleaseManager;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -101,6 +102,7 @@ class LostLeaseTest {
                 next.readContract().toCompletableFuture().join().absentTypes().isEmpty();
         InternalActorRef renewing = loseLease();
 
+        ApplicationStart.of(system).complete();
         next.startWatchingMembers(system, false);
 
         Awaitility.await()

@@ -9,6 +9,7 @@ import dev.muster.crdt.Sets;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.Entity;
+import dev.muster.sharding.release.ApplicationStart;
 import dev.muster.spring.settings.NodeProperties;
 import dev.muster.spring.settings.TestProperties;
 import java.lang.reflect.Modifier;
@@ -85,7 +86,8 @@ public final class MusterAutoConfiguration {
                 Node.Builder node = createBuilder(
                         beanFactory, environment, customizers.orderedStream().toList());
                 PostgresqlDefaults.applyTo(node, beanFactory, environment);
-                return node.start();
+                return node.settings(Map.of(ApplicationStart.DEFERRED_KEY, true))
+                        .start();
             });
         } finally {
             thread.setContextClassLoader(previousClassLoader);

@@ -4,12 +4,15 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.NodeDrain;
 import dev.muster.runtime.web.Pages;
+import dev.muster.sharding.release.ApplicationStart;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
@@ -21,7 +24,7 @@ import org.springframework.core.Ordered;
  * closes, closes the context when an operator drains the node, and marks the application as not live if the node
  * terminates unexpectedly.
  */
-final class NodeLifecycle implements SmartLifecycle, ApplicationListener<ContextClosedEvent>, Ordered, DisposableBean {
+final class NodeLifecycle implements SmartLifecycle, ApplicationListener<ApplicationEvent>, Ordered, DisposableBean {
     private static final Logger LOG = OneLineLogger.of(NodeLifecycle.class);
 
     /**
@@ -70,12 +73,15 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Context
     }
 
     /**
-     * Closes the console's event streams. They never end on their own, so the web server's graceful shutdown would wait
-     * for them.
+     * Lets the node end a rollout when the application is ready. When it closes, closes the console's event streams.
+     * They never end on their own, so the web server's graceful shutdown would wait for them.
      */
     @Override
-    public void onApplicationEvent(ContextClosedEvent event) {
-        if (event.getApplicationContext().equals(context)) {
+    public void onApplicationEvent(ApplicationEvent event) {
+        if (event instanceof ApplicationReadyEvent) {
+            ApplicationStart.of(node.system()).complete();
+        } else if (event instanceof ContextClosedEvent closed
+                && closed.getApplicationContext().equals(context)) {
             isClosing = true;
             pages.close();
         }

@@ -95,6 +95,7 @@ public final class NodeConfig {
         roles.add(MessageRoles.WATCHES);
         roles.add(MessageRoles.LOAD_REPORTS);
         roles.add(MessageRoles.STORE_REPORTS);
+        roles.add(MessageRoles.NARROWER_READERS);
         roles.add(Consumers.STRIPES_ROLE);
         roles.add(Consumers.SKIPS_ROLE);
         roles.add(AdminRoutes.ROLE);

@@ -1,5 +1,6 @@
 package dev.muster.runtime.startup;
 
+import org.apache.pekko.actor.setup.Setup;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Level;
@@ -40,8 +41,11 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.placement.StoreAccess;
+import dev.muster.sharding.release.ApplicationStart;
+import dev.muster.sharding.release.OtherMembers;
 import dev.muster.sharding.release.ReleaseContract;
 import dev.muster.sharding.release.ReleaseManager;
+import dev.muster.sharding.startup.ReleaseAdmission;
 import dev.muster.sharding.startup.StoreChecks;
 import dev.muster.sharding.startup.StoreEventHistory;
 import dev.muster.sharding.subscription.TopicEntity;
@@ -312,6 +316,7 @@ public final class NodeStartup {
         joinCluster(deadline);
         components.api().open();
         components.consumers().activateShares();
+        ApplicationStart.of(components.system()).onNodeStarted();
     }
 
     private void startWebServer(Node node) {
@@ -343,28 +348,39 @@ public final class NodeStartup {
                 plan.protocolHash(),
                 () -> StoreReaders.openView(system),
                 JournalDurableLog::persistenceId);
+        OtherMembers otherMembers = new OtherMembers(system.classicSystem(), plan.protocolHash());
+        ReleaseAdmission admission =
+                new ReleaseAdmission(system.classicSystem(), otherMembers, () -> StoreReaders.openView(system));
         Subscription subscription = membership.subscribe(listener);
         try {
+            ReleaseContract stored = awaitContract(releaseManager.readContract());
+            admission.requireReadableStore(stored);
             if (plan.needsJournal()) {
-                checks.checkBeforeJoin(awaitContract(releaseManager.readContract()));
+                checks.checkBeforeJoin(stored);
             }
-            awaitContract(releaseManager.joinContract());
+            awaitContract(releaseManager.joinContract(admission.risksOf(stored)));
             joiner.join(self, lostWrites.guard(selfUp), deadline);
         } finally {
             subscription.close();
         }
         // Agree again, because a member that had not seen this node yet may have changed the release contract.
-        ReleaseContract contract = awaitContract(releaseManager.joinContract());
+        ReleaseContract contract = awaitContract(releaseManager
+                .readContract()
+                .thenCompose(stored -> releaseManager.joinContract(admission.risksOf(stored))));
+        boolean keepRollback = system.settings().config().getBoolean("muster.keep-rollback");
+        boolean mustSettle = admission.checkAfterJoin(contract, keepRollback);
         if (plan.needsJournal()) {
             checks.checkAfterJoin(
                     contract, FormationLauncher.usesClusterRecord((ExtendedActorSystem) system.classicSystem()));
         }
         if (!plan.types().onlyCalls()) {
-            releaseManager.startWatchingMembers(
-                    (ExtendedActorSystem) system.classicSystem(),
-                    system.settings().config().getBoolean("muster.keep-rollback"));
+            releaseManager.startWatchingMembers((ExtendedActorSystem) system.classicSystem(), keepRollback);
         }
         awaitLease();
+        if (mustSettle && !awaitContract(releaseManager.settleContract(otherMembers::isSoleRelease))) {
+            throw new StartFailure("this release cannot serve beside the previous one, and could not confirm that it is"
+                    + " the only release in the cluster; stop the members of other releases, and start it again");
+        }
         awaitDurableKeys();
         if (CoordinatedShutdown.get(system).getShutdownReason().isPresent()
                 || lostWrites.reason().isPresent()) {
@@ -378,7 +394,7 @@ public final class NodeStartup {
     }
 
     /** Waits for the release contract from the store. The start fails if this release would lose stored data. */
-    private ReleaseContract awaitContract(CompletionStage<ReleaseContract> contract) {
+    private <T> T awaitContract(CompletionStage<T> contract) {
         try {
             return lostWrites.guard(contract).get(CONTRACT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {

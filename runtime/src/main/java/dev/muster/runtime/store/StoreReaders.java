@@ -65,8 +65,16 @@ public final class StoreReaders {
 
         @Override
         public StateIdPage readStateIds(String entityType, Optional<String> after) {
-            StoreReader.IdPage page =
-                    reader.listIds(entityType, StoreReader.IdSource.STATES, after, StoreReader.MAX_IDS_PER_PAGE);
+            return readIds(entityType, StoreReader.IdSource.STATES, after);
+        }
+
+        @Override
+        public StateIdPage readJournalIds(String entityType, Optional<String> after) {
+            return readIds(entityType, StoreReader.IdSource.JOURNALS, after);
+        }
+
+        private StateIdPage readIds(String entityType, StoreReader.IdSource source, Optional<String> after) {
+            StoreReader.IdPage page = reader.listIds(entityType, source, after, StoreReader.MAX_IDS_PER_PAGE);
             return new StateIdPage(
                     page.ids().stream().map(id -> entityType + '|' + id).toList(), page.next());
         }

@@ -238,6 +238,28 @@ class StoredRequestsTest {
     }
 
     @Test
+    @Tag("slow")
+    void a_node_with_fewer_types_starts_beside_its_peers_and_later_before_them() {
+        try (Node full = guests().start()) {
+            full.entity(Guest.class, "ann").await(new Guest.Return(MONTH));
+
+            tills().seeds(full.self().node().address()).start().close();
+        }
+        tills().start().close();
+    }
+
+    @Test
+    @Tag("slow")
+    void a_node_with_fewer_types_that_formed_the_cluster_can_form_it_again() {
+        try (Node small = tills().start();
+                Node full = guests().seeds(small.self().node().address()).start()) {
+            full.entity(Guest.class, "ann").await(new Guest.Return(MONTH));
+        }
+
+        tills().start().close();
+    }
+
+    @Test
     void a_type_cannot_be_both_hosted_and_retired() {
         assertRefused(tills().settings(retired("Till")), "muster.retired-types contains Till, which this node hosts");
     }

@@ -38,6 +38,7 @@ public record OtherRelease(Map<String, EntitySchema> localSchemas, Map<String, E
         return compareWith(reader).canReadEveryRequestValue(request.name())
                 ? Optional.empty()
                 : new ReadabilityChecker(reader)
+                        .withTextCheck(TextValueCodecs::isValidText)
                         .findUnreadableInRequest(
                                 request.name(),
                                 WireCodec.readTree(request.cbor().bytes()));
@@ -48,7 +49,9 @@ public record OtherRelease(Map<String, EntitySchema> localSchemas, Map<String, E
         EntitySchema reader = otherSchemas.get(entityType);
         return reader == null || compareWith(reader).canReadEveryReplyValue(requestName)
                 ? Optional.empty()
-                : new ReadabilityChecker(reader).findUnreadableInReply(requestName, WireCodec.readTree(reply.bytes()));
+                : new ReadabilityChecker(reader)
+                        .withTextCheck(TextValueCodecs::isValidText)
+                        .findUnreadableInReply(requestName, WireCodec.readTree(reply.bytes()));
     }
 
     boolean canReadEveryReply(String entityType, String requestName) {

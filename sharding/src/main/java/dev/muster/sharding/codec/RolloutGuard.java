@@ -3,9 +3,12 @@ package dev.muster.sharding.codec;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.sharding.schema.EntitySchema;
 import dev.muster.sharding.schema.ReadabilityChecker;
+import dev.muster.sharding.schema.SchemaComparison;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BiFunction;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 public final class RolloutGuard {
     private static final State NO_ROLLOUT = new State(null, false);
 
+    private final NarrowerReaders narrowerReaders = new NarrowerReaders();
+    private final CompletableFuture<Void> firstCall = new CompletableFuture<>();
     private volatile State state = NO_ROLLOUT;
     private volatile List<OtherRelease> otherReleases = List.of();
 
@@ -37,6 +42,25 @@ public final class RolloutGuard {
         return state.readerSchema();
     }
 
+    /** Records that an entity of this type is handling an ask or a tell. */
+    public void onCall() {
+        if (!firstCall.isDone()) {
+            firstCall.complete(null);
+        }
+    }
+
+    public CompletionStage<Void> whenFirstCalled() {
+        return firstCall;
+    }
+
+    public NarrowerReaders narrowerReaders() {
+        return narrowerReaders;
+    }
+
+    private boolean isUnrestricted() {
+        return state.readerSchema() == null && narrowerReaders.isEmpty();
+    }
+
     /**
      * Encodes an event for storage, and downcasts it if the other release requires that.
      *
@@ -44,13 +68,10 @@ public final class RolloutGuard {
      */
     public EncodedValue encodeEvent(TypeProtocol protocol, Object event) {
         EncodedValue encoded = protocol.encodeEvent(event);
-        EntitySchema readerSchema = state.readerSchema();
-        return readerSchema == null
+        return isUnrestricted()
                 ? encoded
                 : chooseReadableEncoding(
-                        encoded,
-                        new ReadabilityChecker(readerSchema)::findUnreadableInEvent,
-                        () -> protocol.encodeDowncastEvent(event));
+                        encoded, value -> findUnreadable(protocol, value), () -> protocol.encodeDowncastEvent(event));
     }
 
     /**
@@ -60,7 +81,7 @@ public final class RolloutGuard {
      * @throws ReleaseMismatchException if the other release could not read them
      */
     public List<Object> roundTripEvents(TypeProtocol protocol, List<Object> events) {
-        return state.readerSchema() == null
+        return isUnrestricted()
                 ? events
                 : events.stream()
                         .map(event -> protocol.decodeEvent(encodeEvent(protocol, event)))
@@ -72,7 +93,7 @@ public final class RolloutGuard {
      * for storage.
      */
     public Object roundTripState(TypeProtocol protocol, Object value) {
-        return state.readerSchema() == null ? value : protocol.decodeState(encodeState(protocol, value));
+        return isUnrestricted() ? value : protocol.decodeState(encodeState(protocol, value));
     }
 
     /**
@@ -82,13 +103,10 @@ public final class RolloutGuard {
      */
     public EncodedValue encodeState(TypeProtocol protocol, Object value) {
         EncodedValue encoded = protocol.encodeState(value);
-        EntitySchema readerSchema = state.readerSchema();
-        return readerSchema == null
+        return isUnrestricted()
                 ? encoded
                 : chooseReadableEncoding(
-                        encoded,
-                        new ReadabilityChecker(readerSchema)::findUnreadableInState,
-                        () -> protocol.encodeDowncastState(value));
+                        encoded, stored -> findUnreadable(protocol, stored), () -> protocol.encodeDowncastState(value));
     }
 
     /** Returns whether stored requests and replies must be checked against another release. */
@@ -163,9 +181,9 @@ public final class RolloutGuard {
 
     private static EncodedValue chooseReadableEncoding(
             EncodedValue current,
-            BiFunction<String, JsonNode, Optional<String>> unreadable,
+            Function<EncodedValue, Optional<String>> unreadable,
             Supplier<@Nullable EncodedValue> downcast) {
-        Optional<String> unreadableInCurrent = findUnreadable(current, unreadable);
+        Optional<String> unreadableInCurrent = unreadable.apply(current);
         if (unreadableInCurrent.isEmpty()) {
             return current;
         }
@@ -173,19 +191,35 @@ public final class RolloutGuard {
         if (legacy == null) {
             throw newMismatch(unreadableInCurrent.get());
         }
-        findUnreadable(legacy, unreadable).ifPresent(unreadableInLegacy -> {
+        unreadable.apply(legacy).ifPresent(unreadableInLegacy -> {
             throw newMismatch(unreadableInLegacy);
         });
         return legacy;
     }
 
-    private static Optional<String> findUnreadable(
-            EncodedValue encoded, BiFunction<String, JsonNode, Optional<String>> unreadable) {
-        return unreadable.apply(
-                encoded.name(), WireCodec.readTree(encoded.cbor().bytes()));
+    private Optional<String> findUnreadable(TypeProtocol protocol, EncodedValue value) {
+        return Optional.ofNullable(state.readerSchema())
+                .flatMap(reader -> findUnreadable(reader, protocol.isEventSourced(), value)
+                        .filter(part -> isAtRisk(protocol, reader, value.name())))
+                .or(() -> narrowerReaders.findUnreadable(value));
     }
 
-    private static ReleaseMismatchException newMismatch(String unreadable) {
+    static Optional<String> findUnreadable(EntitySchema reader, boolean isEvent, EncodedValue value) {
+        ReadabilityChecker checker = new ReadabilityChecker(reader).withTextCheck(TextValueCodecs::isValidText);
+        JsonNode tree = WireCodec.readTree(value.cbor().bytes());
+        return isEvent
+                ? checker.findUnreadableInEvent(value.name(), tree)
+                : checker.findUnreadableInState(value.name(), tree);
+    }
+
+    /** The checker errs on the safe side if types share a name, which must not hold back an unchanged type. */
+    private static boolean isAtRisk(TypeProtocol protocol, EntitySchema reader, String storedName) {
+        return SchemaComparison.findRisks(protocol.schema(), reader).stream()
+                .anyMatch(
+                        risk -> risk.storedName().isEmpty() || risk.storedName().equals(storedName));
+    }
+
+    static ReleaseMismatchException newMismatch(String unreadable) {
         return new ReleaseMismatchException("members of another release serve, too, and cannot read " + unreadable);
     }
 

@@ -1,11 +1,14 @@
 package dev.muster.sharding.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.sharding.schema.DeclaredChange;
 import java.lang.invoke.MethodType;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -66,6 +69,7 @@ final class SchemaDescriber {
     private final TreeSet<String> enumLinesByName = new TreeSet<>();
 
     private final TreeSet<String> explicitNames = new TreeSet<>();
+    private final List<DeclaredChange> declaredChanges = new ArrayList<>();
 
     SchemaDescriber(String entityTypeName) {
         this.entityTypeName = entityTypeName;
@@ -149,6 +153,29 @@ final class SchemaDescriber {
     /** Returns the component and request names that are set explicitly with {@code @Wire}. */
     Set<String> explicitNames() {
         return explicitNames;
+    }
+
+    List<DeclaredChange> declaredChanges() {
+        return declaredChanges;
+    }
+
+    /** Records what the annotations of a record declare, under the name that it has in the schema. */
+    void recordDeclaredChange(String recordName, Class<?> record) {
+        Set<String> components = new HashSet<>();
+        Set<String> added = new HashSet<>();
+        for (Component component : Component.listOf(record)) {
+            components.add(WireNames.nameOf(component));
+            if (component.explicitName().equals(component.name())) {
+                added.add(component.name());
+            }
+        }
+        Set<String> dropped = WireNames.droppedComponentsOf(record);
+        if (!Collections.disjoint(dropped, components)) {
+            throw new IllegalArgumentException(WireNames.displayName(record) + " declares " + dropped
+                    + " as dropped, but has a component with such a name, which would read the stored values;"
+                    + " give that component another name");
+        }
+        declaredChanges.add(new DeclaredChange(recordName, components, dropped, added));
     }
 
     void recordExplicitRequestName(Class<?> request) {
@@ -249,6 +276,7 @@ final class SchemaDescriber {
                 explicitNames.add(component.explicitName());
             }
         }
+        recordDeclaredChange(WireNames.nameOf(type.getRawClass()), type.getRawClass());
         return Component.listOf(type.getRawClass()).stream()
                 .map(component -> WireNames.nameOf(component) + ": "
                         + describe(component.resolveType(type), "component " + component.name() + " of " + location)

@@ -94,7 +94,8 @@ public final class TypeProtocol {
                 : null;
         TreeSet<String> comparable = new TreeSet<>(protocolLines);
         comparable.addAll(describer.comparableLines());
-        this.schema = EntitySchema.parse(comparable).getOrDefault(name, EntitySchema.empty(name));
+        this.schema = EntitySchema.ofLocalType(
+                name, comparable, (isEventSourced ? events : states).describeContents(), describer.declaredChanges());
         this.explicitNames = Set.copyOf(describer.explicitNames());
         this.hasExplicitName = WireNames.hasExplicitName(entityClass);
         protocolLines.addAll(describer.hashedLines());
@@ -396,6 +397,11 @@ public final class TypeProtocol {
         return states.decodeAndUpcast(stored);
     }
 
+    /** Returns whether a stored event, or the stored state of a durable entity, can be decoded. No upcast runs. */
+    public boolean isDecodable(EncodedValue stored) {
+        return (isEventSourced ? events : states).isDecodable(stored);
+    }
+
     /** Returns the snapshot schema. The entity type must be event sourced. */
     public SnapshotSchema snapshotSchema() {
         if (snapshotSchema == null) {
@@ -427,6 +433,10 @@ public final class TypeProtocol {
                     JavaType type = WireCodec.typeFactory().constructType(legacy);
                     states.addLegacy(name, type, upcast);
                     addLegacyLine("state", type, describer);
+                    if (Component.isRecordLike(legacy)) {
+                        describer.recordDeclaredChange(
+                                EntitySchema.legacyStateRecordName(withVersion(name, type)), legacy);
+                    }
                 });
     }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.UnserializableMessage;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -80,6 +81,28 @@ final class VersionedCodec {
                     entityTypeName + " has no " + kind + " " + value.getClass().getName());
         }
         return new EncodedValue(name, registered.encoder().encode(value));
+    }
+
+    /** Returns the protocol lines of the types that the versions contain. */
+    List<String> describeContents() {
+        SchemaDescriber describer = new SchemaDescriber(entityTypeName);
+        byName.forEach((name, version) -> {
+            String unused =
+                    isForEvents() && Component.isRecordLike(version.type().getRawClass())
+                            ? describer.describeComponents(version.type(), name)
+                            : describer.describe(version.type(), name);
+        });
+        return describer.comparableLines();
+    }
+
+    /** Returns whether a stored value can be decoded as its own version. No upcast runs. */
+    boolean isDecodable(EncodedValue stored) {
+        Version registered = byName.get(stored.name());
+        try {
+            return registered != null && registered.decoder().decode(stored.cbor()) != null;
+        } catch (UnserializableMessage unreadable) {
+            return false;
+        }
     }
 
     boolean canDecode(Class<?> type) {

@@ -3,6 +3,8 @@ package dev.muster.sharding.codec;
 import dev.muster.sharding.Wire;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
@@ -74,6 +76,11 @@ public final class WireNames {
     static boolean hasExplicitName(Class<?> type) {
         Wire wire = type.getAnnotation(Wire.class);
         return wire != null && !wire.value().isEmpty();
+    }
+
+    static Set<String> droppedComponentsOf(Class<?> type) {
+        Wire wire = type.getAnnotation(Wire.class);
+        return wire == null ? Set.of() : new TreeSet<>(List.of(wire.dropped()));
     }
 
     /** Returns the version from the {@link Wire} annotation of a class, which defaults to 1. */

@@ -35,6 +35,9 @@ final class WriteEncoder {
         typeContext.environment().checkEffect(effect);
         TypeProtocol protocol = typeContext.protocol();
         RolloutGuard rollout = typeContext.rollout();
+        if (isFromCaller) {
+            rollout.onCall();
+        }
         EntityBehavior behavior = instance.behavior();
         if (effect instanceof BehaviorOutput.Persist persist) {
             List<Object> events = rollout.roundTripEvents(protocol, persist.events());

@@ -37,6 +37,9 @@ public final class MessageRoles {
     /** The role of a member that accepts reports on which hosts reach the store. */
     public static final String STORE_REPORTS = MembershipView.INTERNAL_ROLE_PREFIX + "store-reports";
 
+    /** The role of a member that stops storing the events and states that a joining release cannot read. */
+    public static final String NARROWER_READERS = MembershipView.INTERNAL_ROLE_PREFIX + "narrower-readers";
+
     private MessageRoles() {}
 
     /**

@@ -1,6 +1,5 @@
 package dev.muster.sharding.release;
 
-import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import java.time.Duration;
 import java.util.HashMap;
@@ -10,9 +9,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.Props;
-import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
 import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
@@ -23,14 +20,18 @@ import org.slf4j.Logger;
 
 /**
  * Tracks which releases the members run, and settles the release contract when {@link RolloutTracker} reports that the
- * rollout is over.
+ * rollout is over. It also answers {@link OtherMembers#findUnrestricted}.
  */
 final class ReleaseActor extends AbstractActorWithTimers {
+    static final String NAME = "muster-release";
+
     private static final Logger LOG = OneLineLogger.of(ReleaseActor.class);
     private static final Duration TICK_INTERVAL = Duration.ofSeconds(1);
 
     private final Cluster cluster = Cluster.get(getContext().getSystem());
-    private final NodeLease lease = NodeLease.of(Adapter.toTyped(getContext().getSystem()));
+    private final OtherMembers otherMembers;
+    private final ApplicationStart application =
+            ApplicationStart.of(getContext().getSystem());
     private final RolloutTracker tracker = new RolloutTracker();
 
     /**
@@ -43,6 +44,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
     private final String protocolHash;
     private final boolean keepRollback;
     private boolean isSettling;
+    private boolean isAwaitingApplication;
     private boolean isReloading;
 
     /** Whether a member of another release has joined since the contract was last read. */
@@ -60,6 +62,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
         this.releaseManager = releaseManager;
         this.protocolHash = protocolHash;
         this.keepRollback = keepRollback;
+        this.otherMembers = new OtherMembers(getContext().getSystem(), protocolHash);
     }
 
     /** Returns the props of the actor. If {@code keepRollback} is set, it never settles the contract. */
@@ -69,8 +72,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
 
     @Override
     public void preStart() {
-        cluster.subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), MemberEvent.class);
-        getTimers().startTimerWithFixedDelay(Tick.INSTANCE, Tick.INSTANCE, TICK_INTERVAL);
+        cluster.subscribe(getSelf(), MemberEvent.class);
     }
 
     @Override
@@ -81,6 +83,8 @@ final class ReleaseActor extends AbstractActorWithTimers {
     @Override
     public Receive createReceive() {
         return receiveBuilder()
+                .match(CurrentClusterState.class, this::onInitialState)
+                .match(String.class, this::onRestrictionQuery)
                 .match(MemberRemoved.class, this::onMemberRemoved)
                 .match(MemberEvent.class, this::onMemberEvent)
                 .match(ReloadResult.class, this::onReloadResult)
@@ -98,16 +102,31 @@ final class ReleaseActor extends AbstractActorWithTimers {
         refreshRolloutState();
     }
 
+    private void onInitialState(CurrentClusterState state) {
+        state.getMembers().forEach(this::recordMember);
+        refreshRolloutState();
+        getTimers().startTimerWithFixedDelay(Tick.INSTANCE, Tick.INSTANCE, TICK_INTERVAL);
+    }
+
     private void onMemberEvent(MemberEvent event) {
-        MemberStatus status = event.member().status();
-        if (ReleaseRoles.isOtherRelease(event.member().getRoles(), protocolHash)
+        recordMember(event.member());
+        refreshRolloutState();
+    }
+
+    private void recordMember(Member member) {
+        MemberStatus status = member.status();
+        if (ReleaseRoles.isOtherRelease(member.getRoles(), protocolHash)
                 && (status.equals(MemberStatus.joining()) || status.equals(MemberStatus.up()))) {
             needsReload = true;
-            otherReleaseHashes.put(
-                    event.member().uniqueAddress(),
-                    ReleaseRoles.protocolHash(event.member().getRoles()));
+            otherReleaseHashes.put(member.uniqueAddress(), ReleaseRoles.protocolHash(member.getRoles()));
         }
-        refreshRolloutState();
+    }
+
+    /** The sender may have added its protocol again since the last reload, if a settlement had removed it. */
+    private void onRestrictionQuery(String memberHash) {
+        boolean isRestricted = releaseManager.writesOnlyReadableBy(memberHash);
+        needsReload |= !isRestricted;
+        getSender().tell(isRestricted, getSelf());
     }
 
     private void onReloadResult(ReloadResult result) {
@@ -138,7 +157,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
     private void refreshRolloutState() {
         updateMemberReleases();
         boolean wasMixed = tracker.hasSeenOtherRelease();
-        tracker.onMembersObserved(hasMembersOfOtherRelease(cluster.state()), System.nanoTime());
+        tracker.onMembersObserved(!otherMembers.hashes().isEmpty(), System.nanoTime());
         if (tracker.hasSeenOtherRelease() && !wasMixed) {
             LOG.info("Rollout in progress: members of two releases are running, and only data that both can "
                     + "read is stored");
@@ -148,12 +167,20 @@ final class ReleaseActor extends AbstractActorWithTimers {
 
     private void onTick() {
         refreshRolloutState();
+        if (!application.isComplete()) {
+            if (!isAwaitingApplication) {
+                isAwaitingApplication = true;
+                ActorRef self = getSelf();
+                application.whenComplete().thenRun(() -> self.tell(Tick.INSTANCE, ActorRef.noSender()));
+            }
+            return;
+        }
         boolean canSettle =
-                releaseManager.isRolloutInProgress() && isSoleReleaseInCluster() && !keepRollback && !isSettling;
+                releaseManager.isRolloutInProgress() && otherMembers.isSoleRelease() && !keepRollback && !isSettling;
         if (canSettle && tracker.canSettleContract(releaseManager.differsFromContract(), System.nanoTime())) {
             isSettling = true;
             ActorRef self = getSelf();
-            releaseManager.settleContract(this::isSoleReleaseInCluster).whenComplete((isSuccess, failure) -> {
+            releaseManager.settleContract(otherMembers::isSoleRelease).whenComplete((isSuccess, failure) -> {
                 if (failure != null) {
                     LOG.warn("Failed to update the release contract at the end of the rollout; retrying", failure);
                 }
@@ -169,28 +196,5 @@ final class ReleaseActor extends AbstractActorWithTimers {
             LOG.info("Rollout complete: all members run this release, and data stored from now on may be "
                     + "unreadable by other releases");
         }
-    }
-
-    /**
-     * Returns whether all members run this release. This node must be up and hold its lease, because a node that is
-     * leaving, or that was removed without noticing, can see a cluster without the other release too.
-     */
-    private boolean isSoleReleaseInCluster() {
-        CurrentClusterState state = cluster.state();
-        for (Member member : state.getMembers()) {
-            if (member.uniqueAddress().equals(cluster.selfUniqueAddress())) {
-                return member.status().equals(MemberStatus.up()) && !hasMembersOfOtherRelease(state) && lease.isValid();
-            }
-        }
-        return false;
-    }
-
-    private boolean hasMembersOfOtherRelease(CurrentClusterState state) {
-        for (Member member : state.getMembers()) {
-            if (ReleaseRoles.isOtherRelease(member.getRoles(), protocolHash)) {
-                return true;
-            }
-        }
-        return false;
     }
 }

@@ -3,8 +3,8 @@ package dev.muster.sharding.release;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.codec.OtherRelease;
 import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.schema.DataRisk;
 import dev.muster.sharding.schema.EntitySchema;
-import dev.muster.sharding.schema.Incompatibility;
 import dev.muster.sharding.schema.SchemaComparison;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -13,14 +13,15 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The record, kept in the store, of the schemas in which entities are stored. The release that the contract describes
@@ -51,6 +52,9 @@ public record ReleaseContract(
     /** A new type that shares this fraction of its protocol lines with a missing type has probably been renamed. */
     private static final double RENAME_SIMILARITY_THRESHOLD = 0.5;
 
+    /** Ends the lines of a joined release, unless its version of Muster accepts undeclared replacements. */
+    private static final String CHECKED_LINE = "replacements-checked";
+
     public ReleaseContract {
         types = Collections.unmodifiableSortedMap(new TreeMap<>(types));
         steps = Collections.unmodifiableSortedMap(new TreeMap<>(steps));
@@ -69,29 +73,50 @@ public record ReleaseContract(
      * @param currentLines the protocol lines of the schema that must be able to read new writes
      * @param legacyLines for each earlier schema, the lines that describe its stored data, which may still be in the
      *     store
+     * @param abortedLines the same for each release that joined, but never became the contract's release
      * @param hasOtherRelease whether a release with a different schema has joined since the contract was settled
      */
-    public record TypeContract(List<String> currentLines, List<List<String>> legacyLines, boolean hasOtherRelease) {
+    public record TypeContract(
+            List<String> currentLines,
+            List<List<String>> legacyLines,
+            List<List<String>> abortedLines,
+            boolean hasOtherRelease) {
         public TypeContract {
             currentLines = List.copyOf(currentLines);
             legacyLines = List.copyOf(legacyLines);
+            abortedLines = List.copyOf(abortedLines);
+        }
+
+        TypeContract(List<String> lines) {
+            this(lines, List.of(), List.of(), false);
+        }
+
+        TypeContract withAborted(List<String> stored) {
+            if (stored.equals(storedLines(currentLines))
+                    || legacyLines.contains(stored)
+                    || abortedLines.contains(stored)) {
+                return this;
+            }
+            List<List<String>> all = new ArrayList<>(abortedLines);
+            all.add(stored);
+            return new TypeContract(currentLines, legacyLines, all, hasOtherRelease);
         }
 
         TypeContract withOtherRelease() {
-            return new TypeContract(currentLines, legacyLines, true);
+            return new TypeContract(currentLines, legacyLines, abortedLines, true);
         }
 
         /** Returns the entry that replaces this one once all members have the given protocol lines. */
         TypeContract settleTo(List<String> lines) {
             if (currentLines.equals(lines)) {
-                return new TypeContract(currentLines, legacyLines, false);
+                return new TypeContract(currentLines, legacyLines, abortedLines, false);
             }
             List<String> stored = storedLines(currentLines);
             List<List<String>> all = new ArrayList<>(legacyLines);
             if (!stored.equals(storedLines(lines)) && !all.contains(stored)) {
                 all.add(stored);
             }
-            return new TypeContract(lines, all, false);
+            return new TypeContract(lines, all, abortedLines, false);
         }
 
         private static List<String> storedLines(List<String> lines) {
@@ -102,27 +127,105 @@ public record ReleaseContract(
     }
 
     /**
-     * Returns one message for each kind of stored data that a release with these protocols would lose; empty if it can
-     * read everything.
+     * Returns one message for each kind of data that a release with these protocols would lose if it were stored; empty
+     * if the release can read everything.
      */
     public List<String> findDataLosses(Collection<TypeProtocol> protocols) {
-        List<String> losses = new ArrayList<>();
+        return Stream.concat(
+                        findRenamedTypes(protocols).stream(),
+                        findRisks(protocols).stream()
+                                .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
+                                .map(DataRisk::toString))
+                .distinct()
+                .toList();
+    }
+
+    List<String> findRenamedTypes(Collection<TypeProtocol> protocols) {
+        return protocols.stream()
+                .filter(protocol -> !types.containsKey(protocol.name()))
+                .flatMap(protocol -> findProbableRename(protocol, protocols).stream())
+                .toList();
+    }
+
+    /** Returns what any release may have stored that a release with these protocols would not read whole. */
+    public List<DataRisk> findRisks(Collection<TypeProtocol> protocols) {
+        return findRisksFrom(
+                protocols,
+                type -> Stream.of(type.legacyLines(), type.abortedLines(), joinedReleases.values())
+                        .flatMap(Collection::stream));
+    }
+
+    /** Returns the likely risks in what the contract's release and the given members may store from now on. */
+    public List<DataRisk> findOngoingRisks(Collection<TypeProtocol> protocols, Set<String> memberHashes) {
+        return findRisksFrom(
+                        protocols,
+                        type -> memberHashes.stream()
+                                .sorted()
+                                .map(hash -> joinedReleases.getOrDefault(hash, List.of())))
+                .stream()
+                .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
+                .filter(risk -> !risk.storedName().isEmpty() || !absentTypes.contains(risk.typeName()))
+                .toList();
+    }
+
+    /** Returns a reason why a release cannot serve beside the contract's release or the given members. */
+    public Optional<DataRisk> findExclusiveRisk(Collection<TypeProtocol> protocols, Set<String> memberHashes) {
+        return findOngoingRisks(protocols, memberHashes).stream()
+                .filter(risk -> risk.kind() == DataRisk.Kind.EXCLUSIVE)
+                .findFirst();
+    }
+
+    /**
+     * Compares a release with the contract's release and with other writers. A risk that the contract's release has too
+     * is left out: it was ruled out or accepted when that release was admitted, and every later write was checked
+     * against that release.
+     */
+    private List<DataRisk> findRisksFrom(
+            Collection<TypeProtocol> protocols, Function<TypeContract, Stream<List<String>>> otherWriters) {
+        Set<DataRisk> risks = new LinkedHashSet<>();
         for (TypeProtocol protocol : protocols) {
-            TypeContract typeContract = types.get(protocol.name());
-            if (typeContract == null) {
-                findProbableRename(protocol, protocols).ifPresent(losses::add);
-            } else {
-                Set<String> problems = new LinkedHashSet<>();
-                findLossesFrom(typeContract.currentLines(), protocol, protocol.explicitNames()::contains)
-                        .forEach(problems::add);
-                typeContract
-                        .legacyLines()
-                        .forEach(oldLines ->
-                                findLossesFrom(oldLines, protocol, name -> true).forEach(problems::add));
-                losses.addAll(problems);
+            String name = protocol.name();
+            TypeContract type = types.get(name);
+            if (type == null) {
+                continue;
+            }
+            List<EntitySchema> unchecked =
+                    schemasIn(joinedReleases.values().stream().filter(lines -> !lines.contains(CHECKED_LINE)), name);
+            EntitySchema current = readerSchema(name).orElse(EntitySchema.empty(name));
+            for (EntitySchema writer :
+                    schemasIn(Stream.concat(Stream.of(type.currentLines()), otherWriters.apply(type)), name)) {
+                List<DataRisk> found = SchemaComparison.findRisks(writer, protocol.schema());
+                if (found.isEmpty()) {
+                    continue;
+                }
+                List<DataRisk> accepted = new ArrayList<>(SchemaComparison.findRisks(writer, current));
+                unchecked.stream()
+                        .flatMap(reader -> SchemaComparison.findRisks(writer, reader).stream())
+                        .filter(risk -> risk.replacement() != null)
+                        .forEach(accepted::add);
+                found.stream()
+                        .filter(risk -> accepted.stream().noneMatch(risk::isSameAs))
+                        .forEach(risks::add);
             }
         }
-        return losses;
+        return List.copyOf(risks);
+    }
+
+    /** Returns the schemas of a type in the joined releases whose protocol hash matches. */
+    List<EntitySchema> joinedSchemas(String typeName, Predicate<String> isMemberHash) {
+        return schemasIn(
+                joinedReleases.entrySet().stream()
+                        .filter(release -> isMemberHash.test(release.getKey()))
+                        .map(Map.Entry::getValue),
+                typeName);
+    }
+
+    private static List<EntitySchema> schemasIn(Stream<List<String>> releases, String typeName) {
+        String prefix = typeName + " ";
+        return releases.map(lines ->
+                        lines.stream().filter(line -> line.startsWith(prefix)).toList())
+                .flatMap(lines -> EntitySchema.parse(lines).values().stream())
+                .toList();
     }
 
     /**
@@ -141,18 +244,6 @@ public record ReleaseContract(
             }
         }
         return problems;
-    }
-
-    private static List<String> findLossesFrom(
-            List<String> lines, TypeProtocol protocol, Predicate<String> isExplicitName) {
-        EntitySchema writer = EntitySchema.parse(lines).get(protocol.name());
-        return writer == null
-                ? List.of()
-                : new SchemaComparison(writer, protocol.schema(), isExplicitName)
-                        .compareStoredData().stream()
-                                .map(Incompatibility::toString)
-                                .map(finding -> protocol.name() + ": " + finding)
-                                .toList();
     }
 
     /** Returns a message if a type that is new to the contract resembles a stored type that this release lacks. */
@@ -200,7 +291,7 @@ public record ReleaseContract(
             List<String> lines = protocol.schema().lines();
             next.merge(
                     protocol.name(),
-                    new TypeContract(lines, List.of(), false),
+                    new TypeContract(lines),
                     (typeContract, own) ->
                             typeContract.currentLines().equals(lines) ? typeContract : typeContract.withOtherRelease());
             WorkflowStepHistory before = steps.getOrDefault(protocol.name(), WorkflowStepHistory.EMPTY);
@@ -212,12 +303,16 @@ public record ReleaseContract(
     }
 
     /** Adds the protocol lines of a joining release, unless it is the contract's own release. */
-    ReleaseContract withJoinedRelease(String protocolHash, Collection<TypeProtocol> protocols) {
+    public ReleaseContract withJoinedRelease(String protocolHash, Collection<TypeProtocol> protocols) {
         if (isSettledFor(protocols)) {
             return this;
         }
         SortedMap<String, List<String>> next = new TreeMap<>(joinedReleases);
-        next.put(protocolHash, linesOf(schemasOf(protocols)));
+        List<String> lines = new ArrayList<>(linesOf(schemasOf(protocols)));
+        if (!lines.equals(next.get(protocolHash))) {
+            lines.add(CHECKED_LINE);
+        }
+        next.put(protocolHash, List.copyOf(lines));
         return new ReleaseContract(types, steps, absentTypes, next);
     }
 
@@ -255,12 +350,15 @@ public record ReleaseContract(
         List<EntitySchema> writers =
                 new ArrayList<>(readerSchema(typeName).stream().toList());
         if (absentTypes.contains(typeName)) {
-            joinedReleases.values().stream()
-                    .map(lines -> EntitySchema.parse(lines).get(typeName))
-                    .filter(Objects::nonNull)
-                    .forEach(writers::add);
+            writers.addAll(joinedSchemas(typeName, hash -> true));
         }
         return writers;
+    }
+
+    /** Returns whether a rollout has ended without a type, and no release with it has joined since. */
+    public boolean wasDropped(String typeName) {
+        return absentTypes.contains(typeName)
+                && joinedSchemas(typeName, hash -> true).isEmpty();
     }
 
     /** Returns the schemas of the persistent types that the contract's release hosts. */
@@ -290,10 +388,14 @@ public record ReleaseContract(
             List<String> lines = protocol.schema().lines();
             next.compute(
                     protocol.name(),
-                    (name, typeContract) -> typeContract == null
-                            ? new TypeContract(lines, List.of(), false)
-                            : typeContract.settleTo(lines));
+                    (name, typeContract) ->
+                            typeContract == null ? new TypeContract(lines) : typeContract.settleTo(lines));
         }
+        joinedReleases
+                .values()
+                .forEach(lines -> EntitySchema.parse(lines)
+                        .forEach((name, schema) -> next.computeIfPresent(
+                                name, (same, type) -> type.withAborted(schema.storedDataLines()))));
         SortedSet<String> nextAbsent = new TreeSet<>(next.keySet());
         nextAbsent.removeAll(schemasOf(protocols).keySet());
         return new ReleaseContract(next, steps, nextAbsent, Collections.emptySortedMap());
@@ -321,6 +423,7 @@ public record ReleaseContract(
      * <ul>
      *   <li>{@code =} for a protocol line of the current schema
      *   <li>a number n for a line of the n-th legacy schema
+     *   <li>{@code ~} and a number n for a line of the n-th aborted schema
      *   <li>{@code ?} for a type that a release with a different schema has joined
      *   <li>{@code >} for the steps of a workflow
      *   <li>{@code -} for an absent type
@@ -332,10 +435,8 @@ public record ReleaseContract(
         for (Map.Entry<String, TypeContract> type : types.entrySet()) {
             TypeContract typeContract = type.getValue();
             typeContract.currentLines().forEach(line -> text.add("= " + line));
-            for (int number = 0; number < typeContract.legacyLines().size(); number++) {
-                String marker = number + " ";
-                typeContract.legacyLines().get(number).forEach(line -> text.add(marker + line));
-            }
+            addNumbered(text, "", typeContract.legacyLines());
+            addNumbered(text, "~", typeContract.abortedLines());
             if (typeContract.hasOtherRelease()) {
                 text.add("? " + type.getKey());
             }
@@ -346,6 +447,13 @@ public record ReleaseContract(
         return text;
     }
 
+    private static void addNumbered(List<String> text, String prefix, List<List<String>> schemas) {
+        for (int number = 0; number < schemas.size(); number++) {
+            String marker = prefix + number + " ";
+            schemas.get(number).forEach(line -> text.add(marker + line));
+        }
+    }
+
     /**
      * Parses the output of {@link #toText}. Lines with an unknown marker, which a later version of Muster may add, are
      * ignored.
@@ -353,6 +461,7 @@ public record ReleaseContract(
     public static ReleaseContract parse(List<String> text) {
         SortedMap<String, List<String>> currentLines = new TreeMap<>();
         SortedMap<String, SortedMap<Integer, List<String>>> legacyLines = new TreeMap<>();
+        SortedMap<String, SortedMap<Integer, List<String>>> abortedLines = new TreeMap<>();
         Set<String> typesWithOtherRelease = new HashSet<>();
         SortedMap<String, WorkflowStepHistory> steps = new TreeMap<>();
         SortedSet<String> absentTypes = new TreeSet<>();
@@ -376,10 +485,10 @@ public record ReleaseContract(
                         .add(rest);
             } else if (marker.equals(">")) {
                 steps.put(typeName, WorkflowStepHistory.parse(rest.substring(typeName.length() + 1)));
-            } else if (marker.matches("\\d{1,9}")) {
-                legacyLines
+            } else if (marker.matches("~?\\d{1,9}")) {
+                (marker.startsWith("~") ? abortedLines : legacyLines)
                         .computeIfAbsent(typeName, name -> new TreeMap<>())
-                        .computeIfAbsent(Integer.parseInt(marker), number -> new ArrayList<>())
+                        .computeIfAbsent(Integer.parseInt(marker.replace("~", "")), number -> new ArrayList<>())
                         .add(rest);
             }
         }
@@ -389,6 +498,9 @@ public record ReleaseContract(
                 new TypeContract(
                         lines,
                         new ArrayList<>(legacyLines
+                                .getOrDefault(name, Collections.emptySortedMap())
+                                .values()),
+                        new ArrayList<>(abortedLines
                                 .getOrDefault(name, Collections.emptySortedMap())
                                 .values()),
                         typesWithOtherRelease.contains(name))));

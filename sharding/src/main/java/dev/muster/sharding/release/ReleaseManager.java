@@ -5,6 +5,7 @@ import dev.muster.sharding.codec.OtherRelease;
 import dev.muster.sharding.codec.ProtocolRegistry;
 import dev.muster.sharding.codec.RolloutGuard;
 import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.schema.DataRisk;
 import dev.muster.sharding.schema.EntitySchema;
 import java.util.Collection;
 import java.util.List;
@@ -46,6 +47,12 @@ public final class ReleaseManager {
     /** The protocol hashes of the members that run other releases. Guarded by {@code this}. */
     private Set<String> memberHashes = Set.of();
 
+    /** Until the members are known, every joined release may be one. Guarded by {@code this}. */
+    private boolean areMembersKnown;
+
+    /** The risks that the caller of {@link #joinContract} rules out by searching the store. */
+    private volatile List<DataRisk> searchedRisks = List.of();
+
     /**
      * The contract that supplies the protocols of those members. It may be newer than {@link #appliedContract}. Guarded
      * by {@code this}.
@@ -57,8 +64,12 @@ public final class ReleaseManager {
         private static final long serialVersionUID = 1L;
 
         UnreadableStoreException(List<String> losses) {
-            super("this release would lose stored data: " + String.join(". ", losses)
-                    + ". If a later release wrote the data, start that release or a newer one");
+            super(messageFor(losses));
+        }
+
+        public static String messageFor(List<String> losses) {
+            return "this release would lose stored data: " + String.join(". ", losses)
+                    + ". If a later release wrote the data, start that release or a newer one";
         }
     }
 
@@ -87,10 +98,10 @@ public final class ReleaseManager {
     }
 
     /**
-     * Reads and checks the contract without changing it.
+     * Reads the contract without changing it.
      *
-     * @return the contract, which is empty if this node has no persistent types; fails in the same cases as
-     *     {@link #joinContract}
+     * @return the contract, which is empty if this node has no persistent types; fails with
+     *     {@link UnreadableStoreException} if an entity type was probably renamed
      */
     public CompletionStage<ReleaseContract> readContract() {
         return updateWithRetries(UnaryOperator.identity(), () -> false, MAX_RETRIES);
@@ -103,14 +114,42 @@ public final class ReleaseManager {
      * @return the updated contract; fails with {@link UnreadableStoreException} if data would be lost
      */
     public CompletionStage<ReleaseContract> joinContract() {
+        return joinContract(List.of());
+    }
+
+    /** Joins the contract despite the given risks, which the caller rules out by searching the store. */
+    public CompletionStage<ReleaseContract> joinContract(List<DataRisk> risks) {
+        searchedRisks = List.copyOf(risks);
         return updateWithRetries(
-                        stored -> stored.withJoinedTypes(protocols()).withJoinedRelease(protocolHash, protocols()),
+                        stored -> {
+                            requireSearched(stored.findRisks(protocols()));
+                            return stored.withJoinedTypes(protocols()).withJoinedRelease(protocolHash, protocols());
+                        },
                         () -> true,
                         MAX_RETRIES)
                 .thenApply(contract -> {
                     applyContract(contract);
                     return contract;
                 });
+    }
+
+    private void requireSearched(List<DataRisk> risks) {
+        List<String> losses = risks.stream()
+                .filter(risk -> !searchedRisks.contains(risk))
+                .map(DataRisk::toString)
+                .toList();
+        if (!losses.isEmpty()) {
+            throw new UnreadableStoreException(losses);
+        }
+    }
+
+    /** Returns whether no write that a member's release cannot read is in flight on this node, or can start. */
+    synchronized boolean writesOnlyReadableBy(String memberHash) {
+        return memberHashes.contains(memberHash)
+                && latestContract.joinedReleases().containsKey(memberHash)
+                && protocols().stream()
+                        .allMatch(type ->
+                                rollouts.apply(type.name()).narrowerReaders().isInForce());
     }
 
     /**
@@ -120,7 +159,8 @@ public final class ReleaseManager {
      * @return false if the protocol of one of them is unknown, in which case {@link #reloadJoinedReleases} may find it
      */
     synchronized boolean setMemberHashes(Set<String> hashes) {
-        if (!hashes.equals(memberHashes)) {
+        if (!hashes.equals(memberHashes) || !areMembersKnown) {
+            areMembersKnown = true;
             memberHashes = Set.copyOf(hashes);
             updateOtherReleases(latestContract);
         }
@@ -143,7 +183,13 @@ public final class ReleaseManager {
     private synchronized void updateOtherReleases(ReleaseContract contract) {
         latestContract = contract;
         List<OtherRelease> others = contract.otherReleases(protocols(), memberHashes);
-        protocols().forEach(type -> rollouts.apply(type.name()).setOtherReleases(others));
+        Set<String> readers =
+                areMembersKnown ? memberHashes : contract.joinedReleases().keySet();
+        for (TypeProtocol type : protocols()) {
+            RolloutGuard rollout = rollouts.apply(type.name());
+            rollout.setOtherReleases(others);
+            rollout.narrowerReaders().update(type.schema(), contract.joinedSchemas(type.name(), readers::contains));
+        }
     }
 
     /** Marks a rollout as in progress for all types, because the other release may now write stored data. */
@@ -163,7 +209,7 @@ public final class ReleaseManager {
             }
         }
         appliedContract.findMissingSteps(protocols()).forEach(LOG::warn);
-        system.systemActorOf(ReleaseActor.props(this, protocolHash, keepRollback), "muster-release");
+        system.systemActorOf(ReleaseActor.props(this, protocolHash, keepRollback), ReleaseActor.NAME);
     }
 
     /** Returns whether another release has to be taken into account for any entity type. */
@@ -185,8 +231,14 @@ public final class ReleaseManager {
      *     another release that appears later than that rereads the contract before it serves requests
      * @return whether this node may now write data that only its own release can read
      */
-    CompletionStage<Boolean> settleContract(BooleanSupplier isSoleRelease) {
-        return updateWithRetries(stored -> stored.settleTo(protocols()), isSoleRelease, MAX_RETRIES)
+    public CompletionStage<Boolean> settleContract(BooleanSupplier isSoleRelease) {
+        return updateWithRetries(
+                        stored -> {
+                            requireSearched(stored.findOngoingRisks(protocols(), Set.of()));
+                            return stored.settleTo(protocols());
+                        },
+                        isSoleRelease,
+                        MAX_RETRIES)
                 .thenApply(contract -> {
                     if (!isSoleRelease.getAsBoolean()) {
                         return false;
@@ -217,7 +269,7 @@ public final class ReleaseManager {
             return CompletableFuture.completedFuture(ReleaseContract.EMPTY);
         }
         return store.read().thenCompose(stored -> {
-            List<String> losses = stored.contract().findDataLosses(protocols());
+            List<String> losses = stored.contract().findRenamedTypes(protocols());
             if (!losses.isEmpty()) {
                 throw new UnreadableStoreException(losses);
             }

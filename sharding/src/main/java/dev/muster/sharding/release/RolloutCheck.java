@@ -85,7 +85,7 @@ public final class RolloutCheck {
         SortedMap<String, ReleaseContract.TypeContract> typeContracts = new TreeMap<>();
         types.forEach((name, schema) -> {
             if (schema.isPersistent()) {
-                typeContracts.put(name, new ReleaseContract.TypeContract(schema.lines(), List.of(), false));
+                typeContracts.put(name, new ReleaseContract.TypeContract(schema.lines()));
             }
         });
         return new ReleaseContract(typeContracts);

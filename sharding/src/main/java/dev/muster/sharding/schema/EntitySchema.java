@@ -1,16 +1,20 @@
 package dev.muster.sharding.schema;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +38,15 @@ public final class EntitySchema {
 
     private final SortedMap<String, Map<String, SchemaType>> legacyEvents = new TreeMap<>();
     private final SortedMap<String, SchemaType> states = new TreeMap<>();
-    private final SortedSet<String> legacyStates = new TreeSet<>();
+    private final SortedMap<String, SchemaType> legacyStates = new TreeMap<>();
+    /** Every description of each record name, of which an ambiguous name has several. */
+    private final SortedMap<String, List<Map<String, SchemaType>>> recordVariants = new TreeMap<>();
+
+    /** The constants or subtypes in every description of each enum or sealed type. */
+    private final SortedMap<String, List<SortedSet<String>>> choiceVariants = new TreeMap<>();
+
+    private final List<DeclaredChange> declaredChanges;
+    private final @Nullable EntitySchema storedTypes;
     private final SortedMap<String, Map<String, SchemaType>> records = new TreeMap<>();
     private final SortedSet<String> ambiguousNames = new TreeSet<>();
     private final SortedMap<String, SortedSet<String>> enums = new TreeMap<>();
@@ -48,16 +60,42 @@ public final class EntitySchema {
     }
 
     private EntitySchema(String typeName) {
+        this(typeName, List.of(), null);
+    }
+
+    private EntitySchema(String typeName, List<DeclaredChange> declaredChanges, @Nullable EntitySchema storedTypes) {
         this.typeName = typeName;
+        this.declaredChanges = List.copyOf(declaredChanges);
+        this.storedTypes = storedTypes;
+    }
+
+    /**
+     * Returns the schema of this release, with what its classes show beyond the protocol lines.
+     *
+     * @param storedTypeLines the lines of the types that stored data can contain
+     */
+    public static EntitySchema ofLocalType(
+            String typeName,
+            Collection<String> lines,
+            Collection<String> storedTypeLines,
+            List<DeclaredChange> changes) {
+        EntitySchema schema =
+                new EntitySchema(typeName, changes, parse(storedTypeLines).getOrDefault(typeName, empty(typeName)));
+        return parse(lines, name -> schema).getOrDefault(typeName, schema);
     }
 
     /** Parses protocol lines into one schema for each entity type, keyed by its name. */
     public static SortedMap<String, EntitySchema> parse(Collection<String> lines) {
+        return parse(lines, EntitySchema::new);
+    }
+
+    private static SortedMap<String, EntitySchema> parse(
+            Collection<String> lines, Function<String, EntitySchema> newSchema) {
         SortedMap<String, EntitySchema> types = new TreeMap<>();
         for (String line : lines) {
             Matcher parts = LINE_PATTERN.matcher(line);
             if (parts.matches()) {
-                types.computeIfAbsent(parts.group("owner"), EntitySchema::new)
+                types.computeIfAbsent(parts.group("owner"), newSchema)
                         .addLine(line, parts.group("kind"), parts.group("rest"));
             }
         }
@@ -104,36 +142,52 @@ public final class EntitySchema {
             }
             case "event" -> events.put(name, parseComponents(body));
             case "earlier event" -> legacyEvents.put(name, parseComponents(body));
-            case "record" -> putOrMarkAmbiguous(records, name, parseComponents(body));
-            case "enum" -> putOrMarkAmbiguous(enums, name, splitNames(body.substring(1, body.length() - 1), ","));
+            case "record" -> addRecord(name, body);
+            case "enum" ->
+                putOrMarkAmbiguous(enums, choiceVariants, name, splitNames(body.substring(1, body.length() - 1), ","));
             case "apply" -> {} // only serves to make the lines of different apply versions differ
-            case "family" -> putOrMarkAmbiguous(sealedTypes, name, splitNames(body.replaceFirst("^ = ", ""), "\\|"));
+            case "family" ->
+                putOrMarkAmbiguous(sealedTypes, choiceVariants, name, splitNames(body.replaceFirst("^ = ", ""), "\\|"));
             default -> throw new AssertionError("Unhandled kind of protocol line: " + kind);
         }
     }
 
+    private void addRecord(String name, String body) {
+        putOrMarkAmbiguous(records, recordVariants, name, parseComponents(body));
+    }
+
     /**
      * A generic record has one line for each parameterization, and different classes can have the same name. If the
-     * descriptions differ, the name is ambiguous and is excluded from comparisons.
+     * descriptions differ, the name is ambiguous.
      */
-    private <T> void putOrMarkAmbiguous(Map<String, T> descriptions, String name, T description) {
+    private <T> void putOrMarkAmbiguous(
+            Map<String, T> descriptions, Map<String, List<T>> variants, String name, T description) {
+        variants.computeIfAbsent(name, first -> new ArrayList<>()).add(description);
         T other = descriptions.putIfAbsent(name, description);
         if (other != null && !other.equals(description)) {
             ambiguousNames.add(name);
         }
     }
 
-    /** Parses text such as {@code "@2 Content"} or {@code "Content"}. For a legacy state, only the version matters. */
+    /** Parses text such as {@code "@2 Content"} or {@code "Content"}. A legacy state may list its components. */
     private void addState(String kind, String rest) {
         Matcher version = VERSION_PATTERN.matcher(rest);
         if (version.matches()) {
             String name = typeName + (version.group(1) == null ? "" : version.group(1));
             if (kind.equals("state")) {
                 states.put(name, SchemaType.parse(version.group(2)));
+            } else if (version.group(2).startsWith("(")) {
+                addRecord(legacyStateRecordName(name), version.group(2));
+                legacyStates.put(name, new SchemaType(legacyStateRecordName(name), List.of()));
             } else {
-                legacyStates.add(name);
+                legacyStates.put(name, SchemaType.parse(version.group(2)));
             }
         }
+    }
+
+    /** Returns the name for the record of a legacy state, which has none in its protocol line. */
+    public static String legacyStateRecordName(String storedName) {
+        return "the earlier form of " + storedName;
     }
 
     private static Map<String, SchemaType> parseComponents(String text) {
@@ -181,10 +235,11 @@ public final class EntitySchema {
     /** Returns the lines that describe the stored events or state, and all types that they contain. */
     public List<String> storedDataLines() {
         SortedSet<String> reachable = new TreeSet<>();
-        events.values()
+        Stream.concat(events.values().stream(), legacyEvents.values().stream())
                 .forEach(components -> components.values().forEach(type -> collectReachableTypes(type, reachable)));
         if (!isEventSourced()) {
-            states.values().forEach(type -> collectReachableTypes(type, reachable));
+            Stream.concat(states.values().stream(), legacyStates.values().stream())
+                    .forEach(type -> collectReachableTypes(type, reachable));
         }
         return lines.stream()
                 .filter(line -> describesStoredData(subjectOf(line), reachable))
@@ -195,6 +250,7 @@ public final class EntitySchema {
         int space = subject.indexOf(' ');
         return switch (subject.substring(0, Math.max(0, space))) {
             case "event" -> true;
+            case "earlier" -> subject.startsWith(isEventSourced() ? "earlier event" : "earlier state");
             case "record", "enum", "family" -> reachable.contains(subject.substring(space + 1));
             default -> subject.equals("state") && !isEventSourced();
         };
@@ -203,12 +259,14 @@ public final class EntitySchema {
     private void collectReachableTypes(SchemaType type, SortedSet<String> reachable) {
         type.arguments().forEach(argument -> collectReachableTypes(argument, reachable));
         if (reachable.add(type.name())) {
-            records.getOrDefault(type.name(), Map.of())
-                    .values()
+            recordVariants(type.name()).stream()
+                    .flatMap(components -> components.values().stream())
                     .forEach(component -> collectReachableTypes(component, reachable));
-            sealedTypes
-                    .getOrDefault(type.name(), Collections.emptySortedSet())
-                    .forEach(subtype -> collectReachableTypes(new SchemaType(subtype, List.of()), reachable));
+            if (isSealed(type.name())) {
+                choiceVariants(type.name()).stream()
+                        .flatMap(Set::stream)
+                        .forEach(subtype -> collectReachableTypes(new SchemaType(subtype, List.of()), reachable));
+            }
         }
     }
 
@@ -287,8 +345,48 @@ public final class EntitySchema {
         return current == null ? legacyEvents.get(name) : current;
     }
 
-    boolean canReadLegacyState(String name) {
-        return legacyStates.contains(name);
+    SortedMap<String, Map<String, SchemaType>> legacyEvents() {
+        return legacyEvents;
+    }
+
+    SortedMap<String, SchemaType> legacyStates() {
+        return legacyStates;
+    }
+
+    /** Returns the type of a current or legacy state, or null if this release cannot read it. */
+    @Nullable
+    SchemaType findReadableState(String name) {
+        return states.getOrDefault(name, legacyStates.get(name));
+    }
+
+    /** Returns whether the record with these components declares that the replacement is not a rename. */
+    boolean declares(ComponentReplacement replacement, Set<String> components) {
+        return declaredChanges.stream()
+                .filter(change -> change.recordName().equals(replacement.recordName())
+                        && change.components().equals(components))
+                .anyMatch(change -> change.dropped().contains(replacement.lost())
+                        || change.added().contains(replacement.gained()));
+    }
+
+    /** Returns a schema with the types that stored data can contain. For another release, these are all its types. */
+    EntitySchema storedTypes() {
+        return storedTypes == null ? this : storedTypes;
+    }
+
+    boolean isAmbiguous(String name) {
+        return ambiguousNames.contains(name);
+    }
+
+    boolean isSealed(String name) {
+        return sealedTypes.containsKey(name);
+    }
+
+    List<Map<String, SchemaType>> recordVariants(String name) {
+        return recordVariants.getOrDefault(name, List.of());
+    }
+
+    List<SortedSet<String>> choiceVariants(String name) {
+        return choiceVariants.getOrDefault(name, List.of());
     }
 
     /** Returns the components of a record, or null if the name is unknown or ambiguous. */

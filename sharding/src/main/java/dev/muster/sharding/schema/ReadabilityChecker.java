@@ -1,32 +1,64 @@
 package dev.muster.sharding.schema;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
  * Checks whether another release, given by its schema, can read a specific encoded value without changing its meaning.
- * Unknown components are ignored, except in a request, where they must be empty.
+ * Unknown components are ignored, except in a request, where they must be empty, and in the given replacements.
  */
 public final class ReadabilityChecker {
     private static final String TYPE_PROPERTY = "@type";
+    private static final Pattern UUID_TEXT = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
     private final EntitySchema reader;
     private final boolean isStrict;
+    private final List<ComponentReplacement> replacements;
+    private final BiPredicate<String, String> isValidText;
 
     public ReadabilityChecker(EntitySchema reader) {
-        this(reader, false);
+        this(reader, List.of());
     }
 
-    private ReadabilityChecker(EntitySchema reader, boolean isStrict) {
+    /** Creates a checker that also rejects a record that has a value for a lost component and lacks the gained one. */
+    public ReadabilityChecker(EntitySchema reader, List<DataRisk> risks) {
+        this(
+                reader,
+                false,
+                risks.stream()
+                        .map(DataRisk::replacement)
+                        .filter(Objects::nonNull)
+                        .toList(),
+                (type, text) -> true);
+    }
+
+    private ReadabilityChecker(
+            EntitySchema reader,
+            boolean isStrict,
+            List<ComponentReplacement> replacements,
+            BiPredicate<String, String> isValidText) {
+        this.isValidText = isValidText;
+        this.replacements = replacements;
         this.reader = reader;
         this.isStrict = isStrict;
+    }
+
+    /** Returns a checker that also tests each text against the name of the scalar type that it is read as. */
+    public ReadabilityChecker withTextCheck(BiPredicate<String, String> check) {
+        return new ReadabilityChecker(reader, isStrict, replacements, check);
     }
 
     /** Describes the part of a request that makes the release reject it; empty if it accepts the request. */
@@ -35,7 +67,7 @@ public final class ReadabilityChecker {
         String label = "the request " + name + " of " + reader.typeName();
         return requestSchema == null
                 ? Optional.of(label)
-                : new ReadabilityChecker(reader, true)
+                : new ReadabilityChecker(reader, true, List.of(), isValidText)
                         .checkComponents(requestSchema.components(), request)
                         .map(part -> part + " in " + label);
     }
@@ -60,7 +92,9 @@ public final class ReadabilityChecker {
      */
     public Optional<String> findUnreadableInEvent(String name, JsonNode event) {
         Map<String, SchemaType> components = reader.findReadableEvent(name);
-        return components == null ? Optional.of("the event " + name) : checkComponents(components, event);
+        return components == null
+                ? Optional.of("the event " + name)
+                : checkRecord(EntitySchema.stripVersion(name), components, event);
     }
 
     /**
@@ -69,7 +103,7 @@ public final class ReadabilityChecker {
      * @param name the name under which the state is stored
      */
     public Optional<String> findUnreadableInState(String name, JsonNode state) {
-        SchemaType type = reader.states().get(name);
+        SchemaType type = reader.findReadableState(name);
         return type == null ? Optional.of("the state " + name) : checkValue(type, state);
     }
 
@@ -107,8 +141,11 @@ public final class ReadabilityChecker {
     }
 
     private Optional<String> checkValue(SchemaType type, JsonNode value) {
-        if (value.isNull() || type.isByteArray()) {
+        if (value.isNull()) {
             return Optional.empty();
+        }
+        if (type.isByteArray()) {
+            return value.isBinary() || value.isArray() ? Optional.empty() : wrongShape(type.toString());
         }
         if (reader.isScalar(type)) {
             return isReadableScalar(ScalarTypes.unbox(type.name()), value)
@@ -116,49 +153,118 @@ public final class ReadabilityChecker {
                     : Optional.of("the value " + value + " as " + type);
         }
         if (type.isSequence() || type.isMap()) {
+            boolean isCharArray = value.isTextual() && type.toString().equals("char[]");
+            if (!(type.isMap() ? value.isObject() : value.isArray() || isCharArray)) {
+                return wrongShape(type.toString());
+            }
+            if (type.isSet()
+                    && StreamSupport.stream(value.spliterator(), false)
+                                    .distinct()
+                                    .count()
+                            < value.size()) {
+                return Optional.of("duplicates in " + type);
+            }
             SchemaType element = type.arguments().get(type.arguments().size() - 1);
             Stream<JsonNode> elements = StreamSupport.stream(value.spliterator(), false);
             Optional<String> key = type.isMap() ? checkMapKeys(type.arguments().get(0), value) : Optional.empty();
             return key.or(() -> findFirstProblem(elements.toList(), part -> checkValue(element, part)));
         }
-        SortedSet<String> constants = reader.enumConstants(type.name());
-        if (constants != null) {
-            return checkNameIsKnown(constants, value.asText(), type);
+        return checkNamedType(type, value);
+    }
+
+    /** A value of an ambiguous type is readable if it matches any description of that name. */
+    private Optional<String> checkNamedType(SchemaType type, JsonNode value) {
+        List<Optional<String>> results = new ArrayList<>();
+        reader.choiceVariants(type.name()).forEach(names -> results.add(checkChoice(type, names, value)));
+        // Prefer the records with the most stored components, because any record can ignore them all.
+        List<Map<String, SchemaType>> records = reader.recordVariants(type.name());
+        long best = records.stream()
+                .mapToLong(record -> countStored(record, value))
+                .max()
+                .orElse(0);
+        records.stream()
+                .filter(record -> countStored(record, value) == best)
+                .forEach(record -> results.add(checkRecord(type.name(), record, value)));
+        return results.isEmpty() || results.contains(Optional.empty()) ? Optional.empty() : results.get(0);
+    }
+
+    private static long countStored(Map<String, SchemaType> components, JsonNode value) {
+        return components.keySet().stream().filter(value::has).count();
+    }
+
+    /** An enum that is a member of a sealed type is encoded as an array of its name and its constant. */
+    private Optional<String> checkChoice(SchemaType type, SortedSet<String> names, JsonNode value) {
+        if (!value.isContainerNode() || !reader.isSealed(type.name())) {
+            return checkNameIsKnown(names, value.asText(), type);
         }
-        SortedSet<String> subtypes = reader.sealedSubtypes(type.name());
-        if (subtypes != null) {
-            String subtype = value.path(TYPE_PROPERTY).asText();
-            return checkNameIsKnown(subtypes, subtype, type).or(() -> checkRecord(subtype, value));
-        }
-        return checkRecord(type.name(), value);
+        String subtype = (value.isArray() ? value.path(0) : value.path(TYPE_PROPERTY)).asText();
+        return checkNameIsKnown(names, subtype, type)
+                .or(() -> subtype.equals(type.name())
+                        ? Optional.empty()
+                        : checkNamedType(new SchemaType(subtype, List.of()), value.isArray() ? value.path(1) : value));
     }
 
     private Optional<String> checkMapKeys(SchemaType type, JsonNode map) {
-        SortedSet<String> constants = reader.enumConstants(type.name());
-        return constants == null
-                ? Optional.empty()
-                : findFirstProblem(() -> map.fieldNames(), key -> checkNameIsKnown(constants, key, type));
+        String name = ScalarTypes.unbox(type.name());
+        if (ScalarTypes.integralBits(name) > 0) {
+            return findFirstProblem(
+                    () -> map.fieldNames(),
+                    key -> key.matches("-?\\d+") && fitsIntegralType(name, new BigInteger(key))
+                            ? Optional.empty()
+                            : wrongShape("a key"));
+        }
+        return findFirstProblem(() -> map.fieldNames(), key -> checkValue(type, TextNode.valueOf(key)));
     }
 
-    private Optional<String> checkRecord(String name, JsonNode value) {
-        Map<String, SchemaType> components = reader.recordComponents(name);
-        return components == null ? Optional.empty() : checkComponents(components, value);
+    private Optional<String> checkRecord(String name, Map<String, SchemaType> components, JsonNode value) {
+        if (!value.isObject()) {
+            // An application's record may have the name of a scalar type that is also in use.
+            return ScalarTypes.isScalar(name) ? Optional.empty() : wrongShape(name);
+        }
+        for (ComponentReplacement replacement : replacements) {
+            if (replacement.recordName().equals(name)
+                    && !components.containsKey(replacement.lost())
+                    && !isEmptyValue(value.path(replacement.lost()))
+                    && !value.has(replacement.gained())) {
+                return Optional.of("the component " + replacement.lost());
+            }
+        }
+        return checkComponents(components, value);
+    }
+
+    private static Optional<String> wrongShape(String expected) {
+        return Optional.of("a value of another type as " + expected);
     }
 
     private static Optional<String> checkNameIsKnown(SortedSet<String> names, String name, SchemaType type) {
         return names.contains(name) ? Optional.empty() : Optional.of(name + " of " + type);
     }
 
-    private static boolean isReadableScalar(String unboxedName, JsonNode value) {
+    private boolean isReadableScalar(String unboxedName, JsonNode value) {
         if (!ScalarTypes.isNumber(unboxedName)) {
-            return unboxedName.equals("boolean") ? value.isBoolean() : value.isValueNode();
+            return switch (unboxedName) {
+                case "boolean" -> value.isBoolean();
+                case "String" -> value.isValueNode() && !value.isBinary();
+                case "UUID" ->
+                    value.isBinary()
+                            || (value.isTextual()
+                                    && UUID_TEXT.matcher(value.asText()).matches());
+                case "void" -> value.isValueNode();
+                case "char" -> value.isTextual() && value.asText().length() == 1;
+                default -> value.isTextual() && isValidText.test(unboxedName, value.asText());
+            };
         }
         if (!value.isNumber()) {
             return false;
         }
         return switch (unboxedName) {
             case "float" -> value.isFloat() || Double.compare(value.floatValue(), value.doubleValue()) == 0;
-            case "double", "BigDecimal" -> true;
+            case "double" ->
+                value.isFloat()
+                        || value.isDouble()
+                        || (Double.isFinite(value.doubleValue())
+                                && BigDecimal.valueOf(value.doubleValue()).compareTo(value.decimalValue()) == 0);
+            case "BigDecimal" -> true;
             default -> isIntegral(value) && fitsIntegralType(unboxedName, value.bigIntegerValue());
         };
     }

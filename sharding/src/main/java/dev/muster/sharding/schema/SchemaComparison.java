@@ -3,13 +3,18 @@ package dev.muster.sharding.schema;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.schema.Incompatibility.Severity;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 @Pure
 public final class SchemaComparison {
     private static final String NEW_VERSION_REMEDY =
-            "keep the old record under another class name with @Wire(\"%s\"), give the new one the "
+            "keep the old record under another class name with %s, give the new one the "
                     + "next version, convert the old one with %s(...), and convert the new one back with "
                     + "%s(...), so that it can be stored before all members run this release";
 
@@ -30,7 +35,7 @@ public final class SchemaComparison {
     private final EntitySchema writer;
     private final EntitySchema reader;
     private final Predicate<String> isExplicitName;
-    private final List<Incompatibility> incompatibilities = new ArrayList<>();
+    private final List<DataRisk> findings = new ArrayList<>();
     private final Set<String> visitedTypePairs = new HashSet<>();
 
     /**
@@ -39,11 +44,17 @@ public final class SchemaComparison {
      */
     private boolean hasUnreadComponent;
 
+    /** The name of the stored value that is being compared; null for a value that is only sent. */
+    private @Nullable String storedName;
+
+    /** The most severe kind that is reported. */
+    private DataRisk.Kind maxKind = DataRisk.Kind.EXCLUSIVE;
+
     /**
      * Creates a comparison.
      *
-     * @param isExplicitName tests whether a new component or request has an explicit wire name, in which case it is not
-     *     reported as a probable rename
+     * @param isExplicitName tests whether a new request, or a new component of a request or reply, has an explicit wire
+     *     name, in which case it is not reported as a probable rename
      */
     public SchemaComparison(EntitySchema writer, EntitySchema reader, Predicate<String> isExplicitName) {
         this.writer = writer;
@@ -56,34 +67,104 @@ public final class SchemaComparison {
      * because it is recomputed from the events.
      */
     public List<Incompatibility> compareStoredData() {
-        incompatibilities.clear();
+        collectRisks();
+        storedName = null;
+        return likelyIncompatibilities();
+    }
+
+    /** Returns the details behind {@link #compareStoredData}, and also the unlikely risks. */
+    public static List<DataRisk> findRisks(EntitySchema writer, EntitySchema reader) {
+        SchemaComparison comparison = new SchemaComparison(writer, reader, name -> false);
+        comparison.collectRisks();
+        return List.copyOf(comparison.findings);
+    }
+
+    /** Returns the undeclared replacements in the stored replies to a request. */
+    public static List<DataRisk> findReplacementsInReply(EntitySchema writer, EntitySchema reader, String request) {
+        SchemaComparison comparison = new SchemaComparison(writer, reader, name -> false);
+        comparison.beginStoredValue(request);
+        return comparison.canReadEveryReplyValue(request)
+                ? List.of()
+                : comparison.findings.stream()
+                        .filter(risk -> risk.replacement() != null)
+                        .toList();
+    }
+
+    private List<Incompatibility> likelyIncompatibilities() {
+        return findings.stream()
+                .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
+                .map(DataRisk::incompatibility)
+                .toList();
+    }
+
+    private void beginStoredValue(String name) {
+        storedName = name;
         visitedTypePairs.clear();
+    }
+
+    private void collectRisks() {
+        findings.clear();
+        beginStoredValue("");
         if (writer.isPersistent() && (!reader.isPersistent() || writer.isEventSourced() != reader.isEventSourced())) {
             report(
+                    DataRisk.Kind.EXCLUSIVE,
                     Severity.ALL_VALUES,
                     "its entities are stored by their " + (writer.isEventSourced() ? "events" : "state")
                             + ", which this release would not read",
                     "give the new class another name, and have it request the data that it needs "
                             + "from the old entity type");
-            return List.copyOf(incompatibilities);
+            return;
         }
-        writer.events().forEach((name, components) -> {
-            Map<String, SchemaType> readable = reader.findReadableEvent(name);
-            if (readable == null) {
-                report(
-                        Severity.ALL_VALUES,
-                        "the event " + name + " is stored, and cannot be read",
-                        "if its record was renamed, write @Wire(\"" + EntitySchema.stripVersion(name)
-                                + "\") on the new one; otherwise keep the record, and convert it with upcast(...)");
-            } else {
-                compareComponents(
-                        new Location("the event " + name, newVersionRemedy(name, "upcast")), components, readable);
-            }
+        if (writer.isEventSourced()) {
+            compareVersions(
+                    writer.events(), writer.legacyEvents(), reader.events().keySet(), this::compareEvent);
+        } else {
+            compareVersions(
+                    writer.states(), writer.legacyStates(), reader.states().keySet(), this::compareState);
+        }
+    }
+
+    /** A legacy version is stored only by a downcast, unless it is the reader's current one. */
+    private <T> void compareVersions(
+            Map<String, T> current, Map<String, T> legacy, Set<String> currentInReader, BiConsumer<String, T> compare) {
+        current.forEach(compare);
+        legacy.forEach((name, form) -> {
+            maxKind = currentInReader.contains(name) ? DataRisk.Kind.EXCLUSIVE : DataRisk.Kind.UNLIKELY;
+            compare.accept(name, form);
         });
-        if (!writer.isEventSourced()) {
-            writer.states().forEach(this::compareState);
+        maxKind = DataRisk.Kind.EXCLUSIVE;
+    }
+
+    private void compareEvent(String name, Map<String, SchemaType> components) {
+        beginStoredValue(name);
+        Map<String, SchemaType> readable = reader.findReadableEvent(name);
+        String baseName = EntitySchema.stripVersion(name);
+        if (readable != null) {
+            compareComponents(
+                    new Location("the event " + name, newVersionRemedy(name, "upcast")),
+                    baseName,
+                    components,
+                    readable);
+            return;
         }
-        return List.copyOf(incompatibilities);
+        boolean hasOtherVersion = reader.events().keySet().stream()
+                .map(EntitySchema::stripVersion)
+                .anyMatch(baseName::equals);
+        report(
+                Severity.ALL_VALUES,
+                "the event " + name + " is stored, and cannot be read",
+                hasOtherVersion
+                        ? "this release has only an earlier version of it, so add its record with "
+                                + annotationFor(name) + ", and convert it with upcast(...)"
+                        : "if its record was renamed, write " + annotationFor(name)
+                                + " on the new one; otherwise keep the record, and convert it with upcast(...)");
+    }
+
+    private static String annotationFor(String name) {
+        String baseName = EntitySchema.stripVersion(name);
+        return baseName.equals(name)
+                ? "@Wire(\"" + name + "\")"
+                : "@Wire(value = \"" + baseName + "\", version = " + name.substring(baseName.length() + 1) + ")";
     }
 
     /**
@@ -93,6 +174,7 @@ public final class SchemaComparison {
     public List<Incompatibility> compareRequests() {
         forEachCommonRequest((name, written, read) -> compareComponents(
                 new Location("the request " + name, "give the new request a name of its own"),
+                EntitySchema.stripVersion(name),
                 written.components(),
                 read.components()));
         writer.requests().forEach((name, requestSchema) -> {
@@ -106,7 +188,7 @@ public final class SchemaComparison {
                                         + "; if not, write @Wire(\"" + candidate + "\") there"));
             }
         });
-        return List.copyOf(incompatibilities);
+        return likelyIncompatibilities();
     }
 
     /** Returns the writer's replies that the reader cannot read, for the requests that both have. */
@@ -115,7 +197,7 @@ public final class SchemaComparison {
                 new Location("the reply to " + name, "give the new request a name of its own"),
                 written.reply(),
                 read.reply()));
-        return List.copyOf(incompatibilities);
+        return likelyIncompatibilities();
     }
 
     /**
@@ -128,11 +210,15 @@ public final class SchemaComparison {
         if (written == null || read == null) {
             return false;
         }
-        incompatibilities.clear();
+        findings.clear();
         visitedTypePairs.clear();
         hasUnreadComponent = false;
-        compareComponents(new Location("the request " + name, ""), written.components(), read.components());
-        return incompatibilities.isEmpty() && !hasUnreadComponent;
+        compareComponents(
+                new Location("the request " + name, ""),
+                EntitySchema.stripVersion(name),
+                written.components(),
+                read.components());
+        return findings.isEmpty() && !hasUnreadComponent;
     }
 
     /**
@@ -142,12 +228,12 @@ public final class SchemaComparison {
     public boolean canReadEveryReplyValue(String name) {
         EntitySchema.RequestSchema written = writer.findReadableRequest(name);
         EntitySchema.RequestSchema read = reader.findReadableRequest(name);
-        incompatibilities.clear();
+        findings.clear();
         visitedTypePairs.clear();
         if (written != null && read != null) {
             compareTypes(new Location("the reply to " + name, ""), written.reply(), read.reply());
         }
-        return incompatibilities.isEmpty();
+        return findings.isEmpty();
     }
 
     private interface RequestComparator {
@@ -155,7 +241,7 @@ public final class SchemaComparison {
     }
 
     private void forEachCommonRequest(RequestComparator comparator) {
-        incompatibilities.clear();
+        findings.clear();
         visitedTypePairs.clear();
         for (String name : writer.readableRequestNames()) {
             EntitySchema.RequestSchema written = writer.findReadableRequest(name);
@@ -167,10 +253,11 @@ public final class SchemaComparison {
     }
 
     private void compareState(String name, SchemaType type) {
-        SchemaType readType = reader.states().get(name);
+        beginStoredValue(name);
+        SchemaType readType = reader.findReadableState(name);
         if (readType != null) {
-            compareTypes(new Location("the state", newVersionRemedy(reader.typeName(), "upcastState")), type, readType);
-        } else if (!reader.canReadLegacyState(name)) {
+            compareTypes(new Location("the state", newVersionRemedy(name, "upcastState")), type, readType);
+        } else {
             report(
                     Severity.ALL_VALUES,
                     "the state is stored as " + type + ", and cannot be read",
@@ -180,17 +267,22 @@ public final class SchemaComparison {
 
     private static String newVersionRemedy(String name, String upcastMethodName) {
         return NEW_VERSION_REMEDY.formatted(
-                EntitySchema.stripVersion(name), upcastMethodName, upcastMethodName.replace("up", "down"));
+                annotationFor(name), upcastMethodName, upcastMethodName.replace("up", "down"));
     }
 
     /** Describes where a value occurs, and the remedy to suggest if it cannot be read. */
     private record Location(String description, String remedy) {
+        Location record(SchemaType type) {
+            return new Location(type.name() + " in " + description, remedy);
+        }
+
         Location component(String name) {
             return new Location("component " + name + " of " + description, remedy);
         }
     }
 
-    private void compareComponents(Location location, Map<String, SchemaType> written, Map<String, SchemaType> read) {
+    private void compareComponents(
+            Location location, String recordName, Map<String, SchemaType> written, Map<String, SchemaType> read) {
         read.forEach((name, type) -> {
             SchemaType source = written.get(name);
             if (type.isRequired() && (source == null || source.isNullable())) {
@@ -208,15 +300,30 @@ public final class SchemaComparison {
                 compareTypes(location.component(name), type, readType);
             } else {
                 hasUnreadComponent = true;
-                findRenameCandidate(written, type, read)
-                        .ifPresent(candidate -> report(
-                                Severity.SOME_VALUES,
-                                "component " + name + " of " + location.description() + " is not read, and " + candidate
-                                        + " is new",
-                                "if it was renamed, write @Wire(\"" + name + "\") before " + candidate
-                                        + "; if not, write @Wire(\"" + candidate + "\") there"));
+                read.forEach((gained, gainedType) -> {
+                    ComponentReplacement replacement = new ComponentReplacement(recordName, name, gained);
+                    boolean mayBeRename =
+                            storedName != null || (gainedType.equals(type) && !isExplicitName.test(gained));
+                    if (!written.containsKey(gained) && mayBeRename && !reader.declares(replacement, read.keySet())) {
+                        reportReplacement(location, replacement);
+                    }
+                });
             }
         });
+    }
+
+    private void reportReplacement(Location location, ComponentReplacement replacement) {
+        String lost = replacement.lost();
+        add(
+                DataRisk.Kind.EXCLUSIVE,
+                new Incompatibility(
+                        Severity.SOME_VALUES,
+                        location.component(lost).description() + " is not read, and " + replacement.gained()
+                                + " is new",
+                        "if it was renamed, write @Wire(\"" + lost + "\") before " + replacement.gained()
+                                + "; to ignore its values, write @Wire(dropped = \"" + lost + "\") on "
+                                + replacement.recordName()),
+                replacement);
     }
 
     /**
@@ -238,14 +345,89 @@ public final class SchemaComparison {
         if (writer.isScalar(written) && reader.isScalar(read)) {
             ScalarTypes.conversionLoss(written.name(), read.name())
                     .ifPresent(severity -> reportTypeChange(location, severity, written, read));
+            if (storedName != null
+                    && written.name().equals("UUID")
+                    && read.name().equals("String")) {
+                reportTypeChange(location, Severity.ALL_VALUES, written, read); // A UUID is stored as 16 bytes.
+            }
         } else if (written.isSequence() && read.isSequence()) {
+            if (storedName != null && read.isSet() && !written.isSet()) {
+                report(
+                        DataRisk.Kind.UNLIKELY,
+                        Severity.SOME_VALUES,
+                        location.description() + " is written as " + written + " and read as " + read
+                                + ", which drops duplicates",
+                        location.remedy());
+            }
             compareTypes(location, written.arguments().get(0), read.arguments().get(0));
         } else if (written.isMap() && read.isMap()) {
-            compareTypes(location, written.arguments().get(0), read.arguments().get(0));
+            if (!read.arguments().get(0).name().equals("String")) { // Every key is encoded as text.
+                compareTypes(
+                        location, written.arguments().get(0), read.arguments().get(0));
+            }
             compareTypes(location, written.arguments().get(1), read.arguments().get(1));
-        } else if (visitedTypePairs.add(location.remedy() + written + " " + read)) {
-            compareNamedTypes(location, written, read);
+        } else if (visitedTypePairs.add(maxKind + location.remedy() + written + " " + read)) {
+            if (storedName != null && (writer.isAmbiguous(written.name()) || reader.isAmbiguous(read.name()))) {
+                compareAmbiguousTypes(location, written, read);
+            } else {
+                compareNamedTypes(location, written, read);
+            }
         }
+    }
+
+    private void compareAmbiguousTypes(Location location, SchemaType written, SchemaType read) {
+        compareVariants(
+                EntitySchema::recordVariants,
+                written,
+                read,
+                (from, to) -> compareComponents(location.record(written), read.name(), from, to));
+        compareVariants(
+                EntitySchema::choiceVariants,
+                written,
+                read,
+                (from, to) -> compareChoices(location, written, read, from, to));
+    }
+
+    /**
+     * The protocol lines do not show which description of an ambiguous name applies where. Each one that the reader
+     * stores is compared with itself if the writer has it, and otherwise with the closest one that only the writer has.
+     */
+    private <T> void compareVariants(
+            BiFunction<EntitySchema, String, List<T>> variants,
+            SchemaType written,
+            SchemaType read,
+            BiConsumer<T, T> compare) {
+        List<T> sources = variants.apply(writer, written.name());
+        List<T> removed = new ArrayList<>(sources);
+        removed.removeAll(variants.apply(reader, read.name()));
+        for (T target : variants.apply(reader.storedTypes(), read.name())) {
+            if (sources.contains(target)) {
+                compare.accept(target, target);
+            } else if (!removed.isEmpty()) {
+                compare.accept(
+                        Collections.min(
+                                removed,
+                                Comparator.comparingInt(source -> countFindings(() -> compare.accept(source, target)))),
+                        target);
+            } else {
+                // The target is a new type, or its former description is still in use elsewhere.
+                DataRisk.Kind outer = maxKind;
+                maxKind = DataRisk.Kind.UNLIKELY;
+                sources.forEach(source -> compare.accept(source, target));
+                maxKind = outer;
+            }
+        }
+    }
+
+    /** Runs a comparison on trial, and discards its findings. */
+    private int countFindings(Runnable comparison) {
+        int before = findings.size();
+        Set<String> visited = Set.copyOf(visitedTypePairs);
+        comparison.run();
+        int count = findings.size() - before;
+        findings.subList(before, findings.size()).clear();
+        visitedTypePairs.retainAll(visited);
+        return count;
     }
 
     private void compareNamedTypes(Location location, SchemaType written, SchemaType read) {
@@ -254,19 +436,9 @@ public final class SchemaComparison {
         SortedSet<String> fromNames = constantsOrSubtypes(writer, written);
         SortedSet<String> toNames = constantsOrSubtypes(reader, read);
         if (from != null && to != null) {
-            compareComponents(
-                    new Location(written.name() + " in " + location.description(), location.remedy()), from, to);
+            compareComponents(location.record(written), read.name(), from, to);
         } else if (fromNames != null && toNames != null) {
-            SortedSet<String> removed = new TreeSet<>(fromNames);
-            removed.removeAll(toNames);
-            if (!removed.isEmpty()) {
-                report(
-                        Severity.SOME_VALUES,
-                        String.join(", ", removed) + " of " + written + ", which " + location.description()
-                                + " may have, cannot be read",
-                        "keep it, or " + location.remedy());
-            }
-            compareSubtypes(location, written, read, toNames);
+            compareChoices(location, written, read, fromNames, toNames);
         } else if (writer.enumConstants(written.name()) == null || !read.name().equals("String")) {
             boolean isKnown =
                     from != null || fromNames != null || writer.isScalar(written) || hasTypeArguments(written);
@@ -277,14 +449,26 @@ public final class SchemaComparison {
         }
     }
 
-    private void compareSubtypes(
-            Location location, SchemaType written, SchemaType read, SortedSet<String> readableSubtypes) {
-        SortedSet<String> writtenSubtypes = writer.sealedSubtypes(written.name());
-        if (writtenSubtypes == null || reader.sealedSubtypes(read.name()) == null) {
+    private void compareChoices(
+            Location location,
+            SchemaType written,
+            SchemaType read,
+            SortedSet<String> fromNames,
+            SortedSet<String> toNames) {
+        SortedSet<String> removed = new TreeSet<>(fromNames);
+        removed.removeAll(toNames);
+        if (!removed.isEmpty()) {
+            report(
+                    Severity.SOME_VALUES,
+                    String.join(", ", removed) + " of " + written + ", which " + location.description()
+                            + " may have, cannot be read",
+                    "keep it, or " + location.remedy());
+        }
+        if (!writer.isSealed(written.name()) || !reader.isSealed(read.name())) {
             return;
         }
-        for (String subtype : writtenSubtypes) {
-            if (readableSubtypes.contains(subtype)) {
+        for (String subtype : fromNames) {
+            if (toNames.contains(subtype)) {
                 compareTypes(location, new SchemaType(subtype, List.of()), new SchemaType(subtype, List.of()));
             }
         }
@@ -302,12 +486,27 @@ public final class SchemaComparison {
     private void reportTypeChange(Location location, Severity severity, SchemaType written, SchemaType read) {
         String loss = severity == Severity.ALL_VALUES ? "" : ", which cannot hold every value";
         report(
+                severity == Severity.NUMERIC_NARROWING ? DataRisk.Kind.AVOIDABLE : DataRisk.Kind.EXCLUSIVE,
                 severity,
                 location.description() + " is written as " + written + " and read as " + read + loss,
                 location.remedy());
     }
 
     private void report(Severity severity, String description, String remedy) {
-        incompatibilities.add(new Incompatibility(severity, description, remedy));
+        report(DataRisk.Kind.AVOIDABLE, severity, description, remedy);
+    }
+
+    private void report(DataRisk.Kind kind, Severity severity, String description, String remedy) {
+        add(kind, new Incompatibility(severity, description, remedy), null);
+    }
+
+    private void add(DataRisk.Kind kind, Incompatibility incompatibility, @Nullable ComponentReplacement replacement) {
+        findings.add(new DataRisk(
+                reader.typeName(),
+                writer.isEventSourced(),
+                Objects.requireNonNullElse(storedName, ""),
+                kind.compareTo(maxKind) > 0 ? maxKind : kind,
+                incompatibility,
+                replacement));
     }
 }

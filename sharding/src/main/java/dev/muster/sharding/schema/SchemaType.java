@@ -82,6 +82,10 @@ record SchemaType(String name, List<SchemaType> arguments, Nullability nullabili
         return SEQUENCE_NAMES.contains(name) && arguments.size() == 1 && !isByteArray();
     }
 
+    boolean isSet() {
+        return isSequence() && name.endsWith("Set");
+    }
+
     boolean isByteArray() {
         return isArray() && arguments.get(0).name().equals("byte");
     }

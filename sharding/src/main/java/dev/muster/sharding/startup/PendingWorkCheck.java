@@ -18,11 +18,15 @@ import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.request.OutboxMessageKey;
 import dev.muster.sharding.request.ReplyStatus;
 import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.schema.DataRisk;
 import dev.muster.sharding.schema.EntitySchema;
+import dev.muster.sharding.schema.ReadabilityChecker;
 import dev.muster.sharding.schema.SchemaComparison;
 import dev.muster.sharding.storage.StoredState;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -39,7 +43,7 @@ import org.slf4j.Logger;
 /**
  * Searches the store for a pending message, reminder or workflow that the starting release could not finish.
  *
- * <p>An event stays in the store permanently, so the release contract alone decides whether a release can read it.
+ * <p>An event stays in the store permanently, and {@link StoredDataCheck} decides whether a release can read it.
  * Requests are different: any request may be stored, most never are, and a stored one is removed once it has been
  * handled. Comparing the protocols therefore yields only the requests and types that are <em>at risk</em>. If there are
  * none, which is the usual case, nothing is read. Otherwise, the wake-up schedules identify the entities with pending
@@ -65,6 +69,9 @@ final class PendingWorkCheck {
 
     /** The requests that may have stored replies that this release cannot decode, by entity type. */
     private final SortedMap<String, SortedSet<String>> changedReplies = new TreeMap<>();
+
+    /** The records in those replies that have lost one component and gained another. */
+    private final List<DataRisk> replacementsInReplies = new ArrayList<>();
 
     /**
      * Compares the protocols, without reading from the store.
@@ -97,7 +104,10 @@ final class PendingWorkCheck {
                         .computeIfAbsent(protocol.name(), name -> new TreeSet<>())
                         .add(request);
             }
-            if (!comparison.canReadEveryReplyValue(request)) {
+            List<DataRisk> replacements =
+                    SchemaComparison.findReplacementsInReply(previous, protocol.schema(), request);
+            replacementsInReplies.addAll(replacements);
+            if (!comparison.canReadEveryReplyValue(request) || !replacements.isEmpty()) {
                 changedReplies
                         .computeIfAbsent(protocol.name(), name -> new TreeSet<>())
                         .add(request);
@@ -278,16 +288,30 @@ final class PendingWorkCheck {
             return Optional.empty();
         }
         try {
-            storedReply
+            return storedReply
                     .get()
                     .filter(answer -> answer.status() == ReplyStatus.SUCCESS)
-                    .ifPresent(
-                            answer -> protocol.decodeReply(protocol.requestClass(message.message()), answer.value()));
-            return Optional.empty();
+                    .flatMap(answer -> {
+                        protocol.decodeReply(protocol.requestClass(message.message()), answer.value());
+                        return findReplacement(protocol, message.message().name(), answer)
+                                .map(risk -> description + ", whose stored reply this release cannot read: "
+                                        + risk.incompatibility());
+                    });
         } catch (UnserializableMessage unreadable) {
             return Optional.of(description + ", whose stored reply this release cannot read: " + unreadable.getMessage()
                     + ". Keep the type of the reply, or run the release that stored it until the sender has the reply");
         }
+    }
+
+    private Optional<DataRisk> findReplacement(TypeProtocol protocol, String request, EncodedReply reply) {
+        return replacementsInReplies.stream()
+                .filter(risk -> risk.typeName().equals(protocol.name())
+                        && risk.storedName().equals(request))
+                .filter(risk -> new ReadabilityChecker(protocol.schema(), List.of(risk))
+                        .findUnreadableInReply(
+                                request, WireCodec.readTree(reply.value().bytes()))
+                        .isPresent())
+                .findFirst();
     }
 
     private Optional<HandledMessage> findLastHandled(OutboxMessageKey.Origin origin, OutgoingMessage message) {
@@ -305,7 +329,9 @@ final class PendingWorkCheck {
         String missing = type.equals(WireNames.nameOf(Forwarder.class))
                 ? "this release has no consumers"
                 : "this release does not have the entity type " + type;
-        return missing + ", but " + description + ". Run a release that has it until its work is done, or add \"" + type
+        return missing + ", but " + description
+                + ". Start a node that hosts it first, or run a release that has it until its work is done, or add \""
+                + type
                 + "\" to " + StoreChecks.RETIRED_TYPES
                 + " to abandon that work. Other nodes that host the type keep serving it";
     }

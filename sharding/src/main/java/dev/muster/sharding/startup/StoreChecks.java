@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 /**
  * Rejects the start of a node that would strand stored data, either because a setting differs from the one that the
  * data was written with, or because its release cannot finish pending work. Events and states are checked separately,
- * by the {@link ReleaseContract}.
+ * by {@link ReleaseAdmission}.
  *
  * <p>The checks run {@linkplain #checkBeforeJoin before the node joins}, so that a rejected node has no effect on the
  * cluster. They are completed {@linkplain #checkAfterJoin once the node is up}, for three reasons:
@@ -61,12 +61,15 @@ public final class StoreChecks {
      */
     static final String HOSTED_BY = "hosted-by";
 
+    /** Followed by the names of a node's types, the key that shows that such nodes run without the scope's type. */
+    private static final String LACKED_BY = "lacked-by:";
+
     /**
      * The scope for the log of durable keys. It cannot clash with an entity type, whose name never contains a colon.
      */
     private static final String DURABLE_KEYS_SCOPE = "muster:durable-keys";
 
-    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
+    static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
     private static final int DEFAULT_SHARDS = 256;
     private static final int MAX_LISTED_CANDIDATES = 8;
     private static final Logger LOG = OneLineLogger.of(StoreChecks.class);
@@ -148,13 +151,14 @@ public final class StoreChecks {
         requireSameSettings(record);
         requireShardCountMatchesData(contract, record);
 
-        PendingWorkCheck check = new PendingWorkCheck(
-                scanner, contract, protocols, findDroppedTypesBeforeJoin(record), loweredLimitBytes(record));
+        PendingWorkCheck check =
+                new PendingWorkCheck(scanner, contract, protocols, Set.of(), loweredLimitBytes(record));
         requireNoBlockingWork(check, record);
         check.changedReplies()
                 .forEach((type, requests) -> LOG.warn(
                         "The replies of {} to {} have changed. If one was stored for once(...) and this release cannot decode it,"
-                                + " a repeat of that key fails with UnserializableMessage; the request does not run again",
+                                + " a repeat of that key fails with UnserializableMessage; the request does not"
+                                + " run again. A component that the stored reply lacks is read as empty",
                         type,
                         requests));
         if (contract.types().isEmpty()) {
@@ -173,37 +177,91 @@ public final class StoreChecks {
     public void checkAfterJoin(ReleaseContract contract, boolean usesClusterRecord) {
         SettingsRecord record = settingsStore.read();
         requireNoUnfinishedReshard(record);
-        // A type that the contract's release does not host has been dropped if no member hosts it either.
-        Set<String> unhosted = findDroppedTypes(
-                contract, record, type -> contractBeforeJoin.absentTypes().contains(type) && !isHostedByMember(type));
-        Set<String> dropped = new TreeSet<>(unhosted);
-        boolean mustRepeat = isFirstMemberOfNewRelease()
-                || contractBeforeJoin.types().keySet().stream().anyMatch(type -> !isSchemaUnchanged(contract, type));
-        if (mustRepeat) {
-            dropped.addAll(findDroppedTypesBeforeJoin(record));
-        }
-        if (mustRepeat || !dropped.isEmpty()) {
+        if (isFirstMemberOfNewRelease()
+                || contractBeforeJoin.types().keySet().stream().anyMatch(type -> !isSchemaUnchanged(contract, type))) {
             requireNoBlockingWork(
-                    new PendingWorkCheck(scanner, contract, protocols, dropped, Integer.MAX_VALUE), record);
+                    new PendingWorkCheck(scanner, contract, protocols, Set.of(), Integer.MAX_VALUE), record);
         }
+        UnaryOperator<SettingsRecord> missingTypes = checkMissingTypes(
+                contract, record, hostedTypesOf(Cluster.get(system).selfMember(), contract), this::isHostedByMember);
         settingsStore.update(found -> {
             requireSameSettings(found);
-            SettingsRecord next =
-                    withLocalSettings(withLocalTypes(found)).withClusterRecordUse(clusterName, usesClusterRecord);
-            for (String type : unhosted) {
-                // Later starts need not examine a type that was dropped with nothing pending.
-                next = isHostedByMember(type) ? next : next.with(type, HOSTED_BY, "");
-            }
-            return next;
+            return missingTypes.apply(withLocalSettings(withLocalTypes(withTypesLackedByMembers(found, contract)))
+                    .withClusterRecordUse(clusterName, usesClusterRecord));
         });
     }
 
-    /** Excludes the absent types, which may belong to a newer release that is still being rolled out. */
-    private Set<String> findDroppedTypesBeforeJoin(SettingsRecord record) {
-        return findDroppedTypes(
-                contractBeforeJoin,
-                record,
-                type -> !contractBeforeJoin.absentTypes().contains(type));
+    /**
+     * Rejects this node if it is the one that drops a type with pending work. It is not if a member hosts the type, if
+     * nodes with the same types have run without it before, or if the store does not show that this cluster hosted it
+     * until now.
+     *
+     * @return the change that records the outcome for later starts
+     */
+    UnaryOperator<SettingsRecord> checkMissingTypes(
+            ReleaseContract contract, SettingsRecord record, Set<String> ownTypes, Predicate<String> isHosted) {
+        String lackedByKey = lackedByKey(ownTypes);
+        Set<String> tolerated = new TreeSet<>();
+        Set<String> finished = new TreeSet<>();
+        for (String type : findMissingTypes(record)) {
+            boolean wasTolerated = record.get(type, lackedByKey).isPresent();
+            if (isHosted.test(type)) {
+                if (!wasTolerated) {
+                    LOG.warn(
+                            "This node lacks the entity type [{}], which other members host. If the last of them"
+                                    + " leaves, its workflows, reminders and messages wait until a node hosts it again",
+                            type);
+                }
+                tolerated.add(type);
+                continue;
+            }
+            Optional<String> work = findBlockingWork(
+                    new PendingWorkCheck(scanner, contract, protocols, Set.of(type), Integer.MAX_VALUE), record);
+            if (work.isEmpty()) {
+                if (contractBeforeJoin.absentTypes().contains(type)) {
+                    finished.add(type);
+                }
+            } else if (wasTolerated || record.get(type, HOSTED_BY).isEmpty() || contractBeforeJoin.wasDropped(type)) {
+                LOG.warn("Work in the store waits for an entity type that no member hosts: {}", work.get());
+                tolerated.add(type);
+            } else {
+                throw new StartupRejectedException(work.get());
+            }
+        }
+        return found -> {
+            SettingsRecord next = found;
+            for (String type : tolerated) {
+                next = next.with(type, lackedByKey, clusterName);
+            }
+            for (String type : finished) {
+                // Later starts need not examine a type that was dropped with nothing pending.
+                next = isHosted.test(type) ? next : next.with(type, HOSTED_BY, "");
+            }
+            return next;
+        };
+    }
+
+    /** Records for members that joined earlier what {@link #checkMissingTypes} records for those that join later. */
+    private SettingsRecord withTypesLackedByMembers(SettingsRecord record, ReleaseContract contract) {
+        SettingsRecord next = record;
+        for (Member member : otherMembers()) {
+            for (String type : storedTypes.keySet()) {
+                if (!TypeRoles.hostsType(member.getRoles(), type) && !ReleaseRoles.hostsNothing(member.getRoles())) {
+                    next = next.with(type, lackedByKey(hostedTypesOf(member, contract)), clusterName);
+                }
+            }
+        }
+        return next;
+    }
+
+    private static Set<String> hostedTypesOf(Member member, ReleaseContract contract) {
+        Set<String> types = new TreeSet<>(TypeRoles.parse(member.getRoles()).keySet());
+        types.retainAll(contract.types().keySet());
+        return types;
+    }
+
+    private static String lackedByKey(Set<String> hostedTypes) {
+        return LACKED_BY + String.join(",", new TreeSet<>(hostedTypes));
     }
 
     private boolean isSchemaUnchanged(ReleaseContract contract, String type) {
@@ -216,22 +274,24 @@ public final class StoreChecks {
     }
 
     private void requireNoBlockingWork(PendingWorkCheck check, SettingsRecord record) {
-        Optional<String> reason = check.findRejectionReason(type -> record.get(type, SHARDS)
-                .map(Integer::parseInt)
-                .orElse(storedTypes.containsKey(type) ? shards : ShardCountEvidence.MAX_SHARDS));
-        if (reason.isPresent()) {
-            throw new StartupRejectedException(reason.get());
-        }
+        findBlockingWork(check, record).ifPresent(reason -> {
+            throw new StartupRejectedException(reason);
+        });
     }
 
-    /** Returns this cluster's types that this release neither hosts nor retires, and that match {@code condition}. */
-    private Set<String> findDroppedTypes(ReleaseContract contract, SettingsRecord record, Predicate<String> condition) {
-        Set<String> dropped = new TreeSet<>(contract.types().keySet());
+    private Optional<String> findBlockingWork(PendingWorkCheck check, SettingsRecord record) {
+        return check.findRejectionReason(type -> record.get(type, SHARDS)
+                .map(Integer::parseInt)
+                .orElse(storedTypes.containsKey(type) ? shards : ShardCountEvidence.MAX_SHARDS));
+    }
+
+    /** Returns this cluster's types that this release neither hosts nor retires. */
+    private Set<String> findMissingTypes(SettingsRecord record) {
+        Set<String> dropped = new TreeSet<>(contractBeforeJoin.types().keySet());
         dropped.removeAll(storedTypes.keySet());
         config.getStringList(RETIRED_TYPES).forEach(dropped::remove);
         dropped.removeIf(
                 type -> !record.get(type, HOSTED_BY).orElse(clusterName).equals(clusterName));
-        dropped.removeIf(condition.negate());
         return dropped;
     }
 

@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -134,6 +135,18 @@ final class StoreScanner {
         return readWithRetries(view -> view.readHighestSequenceNr(persistenceId));
     }
 
+    Optional<SelectedSnapshot> readLatestSnapshot(String snapshotId) {
+        return readWithRetries(view -> view.readLatestSnapshot(snapshotId));
+    }
+
+    /** Passes the undeleted entries in an inclusive range to a consumer, which sees them again if a read is retried. */
+    void replayRange(String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> consumer) {
+        boolean unused = readWithRetries(view -> {
+            view.replay(persistenceId, fromSequenceNr, toSequenceNr, consumer);
+            return true;
+        });
+    }
+
     /** Applies an action to the items in parallel. After a failure, the remaining actions are canceled. */
     <I> void forEachInParallel(List<I> items, Consumer<I> action) {
         Optional<Object> unused = findFirstInParallel(items, item -> {
@@ -146,10 +159,20 @@ final class StoreScanner {
      * Applies {@code check} to the persistence ids of a durable entity type, and returns the first non-empty result.
      */
     <T> Optional<T> findInStates(String type, Function<String, Optional<T>> check) {
+        return findInPages((view, after) -> view.readStateIds(type, after), check);
+    }
+
+    /** Does the same as {@link #findInStates} for an event-sourced type. */
+    <T> Optional<T> findInJournals(String type, Function<String, Optional<T>> check) {
+        return findInPages((view, after) -> view.readJournalIds(type, after), check);
+    }
+
+    private <T> Optional<T> findInPages(
+            BiFunction<StoreView, Optional<String>, StoreView.StateIdPage> pages, Function<String, Optional<T>> check) {
         Optional<String> position = Optional.empty();
         do {
             Optional<String> after = position;
-            StoreView.StateIdPage page = readWithRetries(view -> view.readStateIds(type, after));
+            StoreView.StateIdPage page = readWithRetries(view -> pages.apply(view, after));
             Optional<T> found = findFirstInParallel(page.ids(), check);
             if (found.isPresent()) {
                 return found;

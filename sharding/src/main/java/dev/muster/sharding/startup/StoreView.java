@@ -13,7 +13,7 @@ import org.apache.pekko.persistence.SelectedSnapshot;
  */
 public interface StoreView extends AutoCloseable {
     /**
-     * One page of the persistence ids of durable states.
+     * One page of the persistence ids of an entity type.
      *
      * @param next the position from which to continue; empty after the last page
      */
@@ -25,6 +25,9 @@ public interface StoreView extends AutoCloseable {
      * Returns one page of the persistence ids of an entity type's states; {@code after} is empty for the first page.
      */
     StateIdPage readStateIds(String entityType, Optional<String> after);
+
+    /** Returns one page of the persistence ids of an entity type's journals, except for erased ones. */
+    StateIdPage readJournalIds(String entityType, Optional<String> after);
 
     Optional<SelectedSnapshot> readLatestSnapshot(String persistenceId);
 

@@ -199,7 +199,13 @@ final class EventStorage implements EntityStorage {
             lastSequenceNr++;
             snapshots.count(lastSequenceNr, entry);
         }
-        reportWhenComplete(session().append(firstNr, entries));
+        reportWhenComplete(type.rollout()
+                .narrowerReaders()
+                .startWrite(
+                        () -> entries.stream()
+                                .filter(StoredEvent.class::isInstance)
+                                .map(entry -> ((StoredEvent) entry).event()),
+                        () -> session().append(firstNr, entries)));
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The report carries the outcome.

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +77,11 @@ final class StateStorage implements EntityStorage {
         EncodedValue encoded = type.rollout().encodeState(type.protocol(), state);
         StoredState stored = new StoredState(
                 type.rollout().isInProgress() ? keptComponents.mergeInto(encoded) : encoded, deliveryState.get());
-        return new EncodedWrite(stored.state().cbor().size(), () -> reportWhenComplete(write(state, stored)));
+        return new EncodedWrite(
+                stored.state().cbor().size(),
+                () -> reportWhenComplete(type.rollout()
+                        .narrowerReaders()
+                        .startWrite(() -> Stream.of(stored.state()), () -> write(state, stored))));
     }
 
     /**

@@ -9,7 +9,9 @@ import dev.muster.sharding.delivery.DeliveryRecord;
 import dev.muster.sharding.journal.EntityJournals;
 import dev.muster.sharding.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.threads.Platform;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
@@ -54,6 +56,13 @@ public record TypeStorage(
 
     public static String persistenceIdOf(String typeName, String entityId) {
         return typeName + "|" + entityId;
+    }
+
+    /** Returns the ids under which the snapshots of an entity may be stored. */
+    public static List<String> snapshotIdsOf(String typeName, String entityId) {
+        return Stream.of(SnapshotSlot.values())
+                .map(slot -> slot.snapshotIdOf(typeName, entityId))
+                .toList();
     }
 
     /**

@@ -12,6 +12,7 @@ import dev.muster.sharding.Wire;
 import dev.muster.sharding.codec.TypeProtocol;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,7 +93,8 @@ class ReleaseContractTest {
         assertThat(contract.findDataLosses(List.of(TestProtocols.of(EntityType.of(Renamed.class, Renamed::new)))))
                 .containsExactly(
                         "Cart: component items of Content in the state is not read, and products is new; if it was"
-                                + " renamed, write @Wire(\"items\") before products; if not, write @Wire(\"products\") there");
+                                + " renamed, write @Wire(\"items\") before products; to ignore its values, write"
+                                + " @Wire(dropped = \"items\") on Content");
     }
 
     @Test
@@ -158,9 +160,33 @@ class ReleaseContractTest {
         assertThat(contract.types().get("Cart").legacyLines()).hasSize(1);
         assertThat(contract.types().get("Cart").hasOtherRelease()).isTrue();
         assertThat(ReleaseContract.parse(contract.toText())).isEqualTo(contract);
-        assertThat(contract.findDataLosses(List.of(CART)))
+        assertThat(contract.findDataLosses(
+                        List.of(TestProtocols.of(EntityType.of(Versioned.class, () -> new Versioned(false))))))
                 .as("what the first release had stored")
                 .hasSize(1);
+    }
+
+    @Test
+    void a_replacement_that_an_earlier_version_of_muster_rolled_out_stays_accepted() {
+        List<TypeProtocol> renamed = List.of(TestProtocols.of(EntityType.of(Renamed.class, Renamed::new)));
+
+        ReleaseContract contract = ReleaseContract.EMPTY.settleTo(List.of(CART)).settleTo(renamed);
+
+        assertThat(contract.findRisks(renamed)).isEmpty();
+    }
+
+    @Test
+    void an_unfinished_rollout_excuses_a_replacement_only_if_an_earlier_version_of_muster_began_it() {
+        List<TypeProtocol> renamed = List.of(TestProtocols.of(EntityType.of(Renamed.class, Renamed::new)));
+        ReleaseContract settled = ReleaseContract.EMPTY.settleTo(List.of(CART));
+        List<String> earlierText = new ArrayList<>(settled.toText());
+        renamed.get(0).schema().lines().forEach(line -> earlierText.add("+2a " + line));
+
+        assertThat(ReleaseContract.parse(earlierText)
+                        .withJoinedRelease("2a", renamed)
+                        .findRisks(renamed))
+                .isEmpty();
+        assertThat(settled.withJoinedRelease("2a", renamed).findRisks(renamed)).hasSize(1);
     }
 
     @Test

@@ -11,9 +11,18 @@ import org.junit.jupiter.api.Test;
 
 class SchemaComparisonTest {
     @Test
-    void a_new_component_and_a_removed_one_of_another_type_lose_nothing() {
-        assertThat(stored("event Added(cents: long, note: String)", "event Added(cents: long, count: int)"))
-                .isEmpty();
+    void a_new_component_and_a_removed_one_of_another_type_may_be_a_rename() {
+        assertThat(stored("event Added(cents: int)", "event Added(amount: long)"))
+                .extracting(Incompatibility::description)
+                .containsExactly("component cents of the event Added is not read, and amount is new");
+    }
+
+    @Test
+    void the_remedy_for_a_later_version_of_an_event_has_that_version() {
+        assertThat(stored("event Added@2(cents: long)", "event Added(cents: long)"))
+                .extracting(Incompatibility::remedy)
+                .containsExactly("this release has only an earlier version of it, so add its record with"
+                        + " @Wire(value = \"Added\", version = 2), and convert it with upcast(...)");
     }
 
     @Test
@@ -49,13 +58,18 @@ class SchemaComparisonTest {
     }
 
     @Test
-    void an_explicit_wire_name_is_not_reported_as_a_rename() {
-        assertThat(new SchemaComparison(
-                                schema("event Joined(mail: String)", "state long"),
-                                schema("event Joined(email: String)", "state long"),
-                                Set.of("email")::contains)
-                        .compareStoredData())
-                .isEmpty();
+    void an_explicit_wire_name_rules_out_a_rename_only_in_its_own_record() {
+        EntitySchema writer = schema("event Joined(mail: String)", "event Left(mail: String)", "state long");
+        EntitySchema reader = EntitySchema.ofLocalType(
+                "Purse",
+                schema("event Joined(email: String)", "event Left(email: String)", "state long")
+                        .lines(),
+                List.of(),
+                List.of(new DeclaredChange("Joined", Set.of("email"), Set.of(), Set.of("email"))));
+
+        assertThat(SchemaComparison.findRisks(writer, reader))
+                .extracting(DataRisk::storedName)
+                .containsExactly("Left");
     }
 
     @Test

@@ -25,20 +25,18 @@ import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.storage.StoredState;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
-import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the checks that run before a node joins, against an in-memory store. The {@code runtime} module tests them on
+ * Tests the checks of a starting node against an in-memory store. The {@code runtime} module tests them on
  * real nodes.
  */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
@@ -54,7 +52,10 @@ class StoreChecksTest {
     private static final TypeProtocol BANK = TestProtocols.of(EntityType.of(Bank.class, Bank::new));
     private static final ReleaseContract CONTRACT = ReleaseContract.EMPTY.settleTo(List.of(COUNTER, ORDER, BANK));
 
-    private final MemoryStore store = new MemoryStore();
+    private final MemoryStoreView store = new MemoryStoreView();
+    private final Set<String> hostedByMembers = new HashSet<>(Set.of("Counter", "Order"));
+    private ReleaseContract contract = CONTRACT;
+    private SettingsRecord recorded = SettingsRecord.parse("Bank muster.shards=1\nBank hosted-by=shop");
 
     static final class Order extends DurableEntity<Order, Long> {
         Order() {
@@ -86,6 +87,41 @@ class StoreChecksTest {
             super(0L);
             on(Charge.class, charge -> reply(1L));
         }
+    }
+
+    @Wire("Bank")
+    static final class BankWithCents extends DurableEntity<BankWithCents, Long> {
+        record Receipt(int cents) {}
+
+        record Charge(long cents) implements Request<BankWithCents, Receipt> {}
+
+        BankWithCents() {
+            super(0L);
+            on(Charge.class, charge -> reply(new Receipt(5)));
+        }
+    }
+
+    @Wire("Bank")
+    static final class BankWithAmount extends DurableEntity<BankWithAmount, Long> {
+        record Receipt(long amount) {}
+
+        record Charge(long cents) implements Request<BankWithAmount, Receipt> {}
+
+        BankWithAmount() {
+            super(0L);
+            on(Charge.class, charge -> reply(new Receipt(5)));
+        }
+    }
+
+    @Test
+    void a_pending_reply_cannot_lose_one_component_and_gain_another() {
+        TypeProtocol former = TestProtocols.of(EntityType.of(BankWithCents.class, BankWithCents::new));
+        contract = ReleaseContract.EMPTY.settleTo(List.of(ORDER, former));
+        storeDeferredReply(former.encodeReply(BankWithCents.Charge.class, new BankWithCents.Receipt(5)));
+        TypeProtocol next = TestProtocols.of(EntityType.of(BankWithAmount.class, BankWithAmount::new));
+
+        assertThatThrownBy(() -> check("", ORDER, next))
+                .hasMessageContaining("component cents of Receipt in the reply to Charge is not read");
     }
 
     @Test
@@ -126,6 +162,44 @@ class StoreChecksTest {
                 .hasMessageContainingAll(
                         "does not have the entity type Bank, but Order [o] has not yet handled",
                         "Other nodes that host the type keep serving it");
+    }
+
+    @Test
+    void a_node_that_has_served_beside_the_hosts_of_a_type_can_start_before_them() {
+        storeDeferredReply();
+        hostedByMembers.add("Bank");
+        check("", ORDER);
+
+        hostedByMembers.remove("Bank");
+
+        assertThatCode(() -> check("", ORDER)).doesNotThrowAnyException();
+    }
+
+    @Test
+    void a_node_with_fewer_types_does_not_excuse_a_drop_by_the_hosts() {
+        storeDeferredReply();
+        hostedByMembers.add("Bank");
+        check("", ORDER);
+
+        hostedByMembers.remove("Bank");
+
+        assertThatThrownBy(() -> check("", ORDER, COUNTER)).hasMessageContaining("does not have the entity type Bank");
+    }
+
+    @Test
+    void a_store_that_does_not_show_who_dropped_a_type_is_accepted() {
+        storeDeferredReply();
+        recorded = SettingsRecord.parse("Bank muster.shards=1");
+
+        assertThatCode(() -> check("", ORDER)).doesNotThrowAnyException();
+    }
+
+    @Test
+    void a_type_that_an_earlier_release_dropped_does_not_hold_back_this_one() {
+        storeDeferredReply();
+        contract = CONTRACT.settleTo(List.of(COUNTER, ORDER));
+
+        assertThatCode(() -> check("", ORDER)).doesNotThrowAnyException();
     }
 
     @Test
@@ -172,16 +246,21 @@ class StoreChecksTest {
     }
 
     private void storeDeferredReply() {
+        storeDeferredReply(BANK.encodeReply(Bank.Charge.class, "receipt"));
+    }
+
+    private void storeDeferredReply(Cbor reply) {
         storeSettings("");
         OutgoingMessage message =
                 new OutgoingMessage(1, new EntityName("Bank", "b"), BANK.encodeRequest(new Bank.Charge(5)), "");
-        DeferredOutboxReply deferred =
-                new DeferredOutboxReply(message, EncodedReply.success(BANK.encodeReply(Bank.Charge.class, "receipt")));
+        DeferredOutboxReply deferred = new DeferredOutboxReply(message, EncodedReply.success(reply));
         DeliveryRecord ledger = new DeliveryRecord(0, List.of(), List.of(deferred.toReminder(1)));
         store.states.put("Order|o", new StoredState(ORDER.encodeState(0L), ledger));
         store.snapshots.put(
                 WakeupScheduleActor.persistenceId("Order", 0),
-                new WakeupEntries("Order", List.of(new WakeupEntries.Entry("o", 1))));
+                new SelectedSnapshot(
+                        new SnapshotMetadata("schedule", 0, 0),
+                        new WakeupEntries("Order", List.of(new WakeupEntries.Entry("o", 1)))));
     }
 
     private void check(String settings, TypeProtocol... release) {
@@ -189,50 +268,16 @@ class StoreChecksTest {
                 "checks", ConfigFactory.parseString(SETTINGS + settings).withFallback(ConfigFactory.load()));
         try {
             List.of(release).forEach(ProtocolRegistry.of(system)::register);
-            new StoreChecks(system, List.of(), "hash", () -> store, cluster -> cluster).checkBeforeJoin(CONTRACT);
+            StoreChecks checks = new StoreChecks(system, List.of(), "hash", () -> store, cluster -> cluster);
+            checks.checkBeforeJoin(contract);
+            recorded = checks.checkMissingTypes(
+                            contract,
+                            recorded,
+                            Stream.of(release).map(TypeProtocol::name).collect(Collectors.toSet()),
+                            hostedByMembers::contains)
+                    .apply(recorded);
         } finally {
             system.terminate();
         }
-    }
-
-    private static final class MemoryStore implements StoreView {
-        final Map<String, Object> states = new ConcurrentHashMap<>();
-        final Map<String, Object> snapshots = new ConcurrentHashMap<>();
-
-        /** The number of upcoming snapshot reads that fail. */
-        final AtomicInteger failingReads = new AtomicInteger();
-
-        @Override
-        public Optional<Object> readState(String persistenceId) {
-            return Optional.ofNullable(states.get(persistenceId));
-        }
-
-        @Override
-        public StateIdPage readStateIds(String entityType, Optional<String> after) {
-            throw new AssertionError("there are no workflows");
-        }
-
-        @Override
-        public Optional<SelectedSnapshot> readLatestSnapshot(String persistenceId) {
-            if (failingReads.getAndDecrement() > 0) {
-                throw new IllegalStateException("read timed out");
-            }
-            return Optional.ofNullable(snapshots.get(persistenceId))
-                    .map(found -> new SelectedSnapshot(new SnapshotMetadata(persistenceId, 0, 0), found));
-        }
-
-        @Override
-        public long readHighestSequenceNr(String persistenceId) {
-            return 0;
-        }
-
-        @Override
-        public void replay(
-                String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> into) {
-            throw new AssertionError("there are no events");
-        }
-
-        @Override
-        public void close() {}
     }
 }
