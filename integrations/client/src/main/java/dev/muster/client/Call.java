@@ -119,7 +119,7 @@ final class Call<R> implements Transport.Activity {
         Future<?> timeout = transport.schedule(timeoutNanos, () -> next.abort(new HttpTimeoutException("timed out")));
         transport.send(next, request, (response, thrown) -> {
             timeout.cancel(false);
-            if (response != null && isReply(response)) {
+            if (response != null && ResponseOrigin.isReply(response, target)) {
                 transport.recordSuccess(url);
                 complete(response);
                 return;
@@ -132,11 +132,6 @@ final class Call<R> implements Transport.Activity {
                             ? classifier.ofResponse(response)
                             : classifier.ofException(Objects.requireNonNull(thrown), !content.revoke()));
         });
-    }
-
-    private static boolean isReply(Exchange.Response response) {
-        return response.status() == 204
-                || (response.status() == 200 && response.mediaType().equals("application/json"));
     }
 
     @SuppressWarnings({"unchecked", "NullAway"}) // The codec is that of the reply type, and a Void reply is null.

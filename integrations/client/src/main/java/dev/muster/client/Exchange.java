@@ -31,7 +31,11 @@ final class Exchange {
 
     /** A response, whose body is empty if it was passed to a {@link StreamReader}. */
     @SuppressWarnings("ArrayRecordComponent") // Responses are never compared.
-    record Response(int status, String mediaType, byte[] body) {
+    record Response(int status, String mediaType, ResponseOrigin origin, byte[] body) {
+        boolean isJson() {
+            return status == 200 && mediaType.equals("application/json");
+        }
+
         boolean isEventStream() {
             return status == 200 && mediaType.equals("text/event-stream");
         }
@@ -57,19 +61,27 @@ final class Exchange {
     }
 
     void send(HttpClient http, HttpRequest request) {
-        CompletableFuture<?> sending;
+        // After a redirect, even a node's response is about another request than the one that may have run.
+        boolean mayBeRedirected = streamReader == null && http.followRedirects() != HttpClient.Redirect.NEVER;
+        CompletableFuture<Response> received = mayBeRedirected ? new CompletableFuture<>() : response;
+        whenAborted(() -> received.cancel(false));
+        CompletableFuture<HttpResponse<Response>> sending;
         try {
-            sending = http.sendAsync(request, BodyReader::new);
+            sending = http.sendAsync(request, info -> new BodyReader(info, received));
         } catch (RuntimeException e) {
             abort(e);
             return;
         }
-        Future<?> unused = sending.whenComplete((ignored, failure) -> {
+        Future<?> unused = sending.whenComplete((last, failure) -> {
             if (failure != null) {
                 abort(
                         failure instanceof CompletionException && failure.getCause() != null
                                 ? failure.getCause()
                                 : failure);
+            } else if (mayBeRedirected && last.previousResponse().isPresent()) {
+                abort(new IOException("the request was redirected"));
+            } else {
+                response.complete(last.body());
             }
         });
         whenAborted(() -> sending.cancel(true));
@@ -89,14 +101,19 @@ final class Exchange {
     }
 
     /** Completes the response itself, because the future of {@code sendAsync} has to wait for the common pool. */
-    private final class BodyReader implements HttpResponse.BodySubscriber<Boolean> {
+    private final class BodyReader implements HttpResponse.BodySubscriber<Response> {
+        private final CompletableFuture<Response> received;
         private final Response head;
         private final ByteArrayOutputStream body = new ByteArrayOutputStream();
 
-        BodyReader(HttpResponse.ResponseInfo info) {
+        BodyReader(HttpResponse.ResponseInfo info, CompletableFuture<Response> received) {
+            this.received = received;
             String contentType = info.headers().firstValue("Content-Type").orElse("");
             this.head = new Response(
-                    info.statusCode(), contentType.split(";", 2)[0].strip().toLowerCase(Locale.ROOT), new byte[0]);
+                    info.statusCode(),
+                    contentType.split(";", 2)[0].strip().toLowerCase(Locale.ROOT),
+                    ResponseOrigin.of(info.headers()),
+                    new byte[0]);
         }
 
         @Override
@@ -123,9 +140,9 @@ final class Exchange {
         }
 
         private void append(ByteBuffer chunk) throws IOException {
-            boolean isReply = head.status() == 200 && head.mediaType().equals("application/json");
+            boolean isReply = head.isJson();
             if (chunk.remaining() > (isReply ? maxBytes : MAX_ERROR_BYTES) - body.size()) {
-                throw isReply
+                throw isReply && head.origin() != ResponseOrigin.UNMARKED
                         ? new TooLargeException(maxBytes)
                         : new IOException("the response with status " + head.status() + " is too large");
             }
@@ -141,12 +158,12 @@ final class Exchange {
 
         @Override
         public void onComplete() {
-            response.complete(new Response(head.status(), head.mediaType(), body.toByteArray()));
+            received.complete(new Response(head.status(), head.mediaType(), head.origin(), body.toByteArray()));
         }
 
         @Override
-        public CompletionStage<Boolean> getBody() {
-            return response.thenApply(ended -> true);
+        public CompletionStage<Response> getBody() {
+            return received.copy();
         }
     }
 }

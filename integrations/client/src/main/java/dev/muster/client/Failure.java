@@ -22,7 +22,7 @@ record Failure(Kind kind, RuntimeException exception) {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String PROBLEM_PREFIX = "urn:muster:problem:";
 
-    /** The statuses with which a gateway refuses a request instead of forwarding it. */
+    /** The statuses with which a gateway refuses a watch for good. */
     private static final Set<Integer> GATEWAY_REFUSALS =
             Set.of(301, 302, 307, 308, 400, 401, 403, 404, 405, 407, 413, 414, 415, 431);
 
@@ -73,16 +73,23 @@ record Failure(Kind kind, RuntimeException exception) {
             return failure;
         }
 
-        /** Classifies a response that is not a reply. */
+        /**
+         * Classifies a response to an ask that is not a reply. Only a node can report that nothing happened: a gateway
+         * may serve a page with any status after it has forwarded the request.
+         */
         Failure ofResponse(Exchange.Response response) {
-            int status = response.status();
-            JsonNode problem = response.mediaType().equals("application/problem+json")
-                    ? parse(response.body())
-                    : MissingNode.getInstance();
+            JsonNode problem = problemOf(response);
+            return isFromNode(problem) ? ofProblem(problem) : unknown(Kind.NO_RESPONSE, describeForeign(response));
+        }
+
+        /** Classifies a response to a watch that is not a stream. A watch has no effect, whoever refuses it. */
+        Failure ofWatchResponse(Exchange.Response response) {
+            JsonNode problem = problemOf(response);
             if (isFromNode(problem)) {
                 return ofProblem(problem);
             }
-            String clause = "returned status " + status + ", which did not come from Muster's HTTP API";
+            int status = response.status();
+            String clause = describeForeign(response);
             if (status == 429) {
                 return new Failure(Kind.OVERLOADED, new Overloaded(notApplied(clause)));
             } else if (GATEWAY_REFUSALS.contains(status)) {
@@ -95,7 +102,7 @@ record Failure(Kind kind, RuntimeException exception) {
 
         /** Classifies the {@code failed} event of a watch. */
         Failure ofFailedEvent(byte[] data) {
-            JsonNode problem = parse(data);
+            JsonNode problem = parseJson(data);
             return isFromNode(problem) ? ofProblem(problem) : unknown(Kind.NO_RESPONSE, "sent a malformed failure");
         }
 
@@ -154,12 +161,26 @@ record Failure(Kind kind, RuntimeException exception) {
             return problem.path("type").asText().startsWith(PROBLEM_PREFIX);
         }
 
-        private static JsonNode parse(byte[] json) {
-            try {
-                return JSON.readTree(json);
-            } catch (IOException malformed) {
-                return MissingNode.getInstance();
-            }
+        /** Ignores a document with another status, which a gateway has fetched from a node as its error page. */
+        private static JsonNode problemOf(Exchange.Response response) {
+            JsonNode problem = parseJson(response.body());
+            return response.mediaType().equals("application/problem+json")
+                            && problem.path("status").asInt() == response.status()
+                    ? problem
+                    : MissingNode.getInstance();
+        }
+
+        private static String describeForeign(Exchange.Response response) {
+            return "returned status " + response.status() + ", which did not come from Muster's HTTP API";
+        }
+    }
+
+    /** Returns a missing node if the JSON is malformed. */
+    static JsonNode parseJson(byte[] json) {
+        try {
+            return JSON.readTree(json);
+        } catch (IOException malformed) {
+            return MissingNode.getInstance();
         }
     }
 }

@@ -201,7 +201,7 @@ final class Watch<R> implements Transport.Activity {
             } else if (response.isEventStream()) {
                 return new Failure(Failure.Kind.UNCONFIRMED, new NotOwner(url + " ended the watch of " + target));
             }
-            return classifier.ofResponse(response);
+            return classifier.ofWatchResponse(response);
         }
     }
 }

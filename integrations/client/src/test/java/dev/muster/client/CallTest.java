@@ -11,26 +11,33 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.client.Shop.Counter;
 import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.json.ProblemType;
+import java.math.BigDecimal;
 import java.net.Socket;
 import java.net.http.HttpClient;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class CallTest extends FakeServerFixture {
+    private static final String EARLIER_HEADERS = "\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff";
     private static final Counter.Add ADD = new Counter.Add(1);
 
     @Test
@@ -75,11 +82,105 @@ class CallTest extends FakeServerFixture {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {200, 303, 408, 500, 502, 503, 504})
+    @ValueSource(ints = {200, 301, 302, 303, 307, 400, 401, 403, 404, 408, 413, 429, 500, 502, 503, 504})
     void the_page_of_a_proxy_leaves_the_outcome_unknown(int status) throws Exception {
         FakeServer proxy = server(respond(status, "text/html", "<html>"), reply("1"));
 
         assertThat(failureOf(counter(proxy.url()).ask(ADD))).isInstanceOf(AskTimeout.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{}", "{\"message\":\"sorry\"}", "<html>", ""})
+    void the_json_of_a_proxy_is_not_a_reply(String body) throws Exception {
+        for (String headers : List.of("", EARLIER_HEADERS)) {
+            MusterClient client = closeLater(builder(server(respond(200, "application/json" + headers, body))
+                            .url())
+                    .build());
+            EntityRef<Counter> counter = client.entity(Counter.class, "c");
+
+            assertThat(failureOf(counter.ask(ADD))).isInstanceOf(AskTimeout.class);
+            assertThat(failureOf(counter.ask(new Counter.Reset()))).isInstanceOf(AskTimeout.class);
+            assertThat(failureOf(client.entity(Shop.Mirror.class, "m").ask(echo())))
+                    .isInstanceOf(AskTimeout.class);
+        }
+    }
+
+    @Test
+    void an_empty_response_is_a_reply_only_with_the_headers_of_a_node() throws Exception {
+        EntityRef<Counter> counter =
+                counter(server(respond(204, "text/plain", ""), respond(204, "text/plain" + EARLIER_HEADERS, ""))
+                        .url());
+
+        assertThat(failureOf(counter.ask(new Counter.Reset()))).isInstanceOf(AskTimeout.class);
+        assertThat(failureOf(counter.ask(new Counter.Reset()))).isNull();
+    }
+
+    @Test
+    void a_reply_of_the_exact_type_needs_no_headers() throws Exception {
+        assertThat(counter(server(respond(200, "application/json", "7")).url()).await(ADD))
+                .isEqualTo(7);
+    }
+
+    @Test
+    void an_earlier_node_may_reply_with_other_components() throws Exception {
+        FakeServer node = server(respond(200, "application/json" + EARLIER_HEADERS, "{\"serial\":7,\"added\":1}"));
+        MusterClient client = closeLater(builder(node.url()).build());
+
+        assertThat(client.entity(Shop.Mirror.class, "m").await(echo()).serial()).isEqualTo(7);
+    }
+
+    @Test
+    void the_problem_of_a_node_after_a_followed_redirect_leaves_the_outcome_unknown() throws Exception {
+        FakeServer proxy =
+                server(respond(302, "text/html\r\nLocation: /sorry", ""), problem(ProblemType.NOT_EXPOSED), reply("1"));
+        HttpClient following = HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .followRedirects(HttpClient.Redirect.NORMAL)
+                .build();
+        EntityRef<Counter> counter =
+                counter(builder(proxy.url() + "/a", proxy.url() + "/b").httpClient(following));
+
+        assertThat(failureOf(counter.ask(ADD))).isInstanceOf(AskTimeout.class);
+        assertThat(counter.await(ADD)).isEqualTo(1);
+    }
+
+    @Test
+    void the_problem_of_a_node_as_the_error_page_of_a_proxy_leaves_the_outcome_unknown() throws Exception {
+        String page = FakeServer.document(ProblemType.NOT_EXPOSED.uri(), 404, "not-applied");
+
+        assertThat(failureOf(counter(server(respond(504, "application/problem+json", page))
+                                .url())
+                        .ask(ADD)))
+                .isInstanceOf(AskTimeout.class);
+    }
+
+    @Test
+    void once_repeats_the_same_body_after_the_request_was_mutated() throws Exception {
+        List<Shop.Payment> payments = new CopyOnWriteArrayList<>(List.of(new Shop.Cash()));
+        FakeServer.Step mutate = socket -> payments.clear();
+        FakeServer proxy = server(mutate.then(respond(404, "text/html", "")), reply("1"));
+
+        closeLater(builder(proxy.url()).build())
+                .entity(Till.class, "t")
+                .once("k")
+                .await(new Till.Pay(payments));
+
+        assertThat(proxy.received())
+                .hasSize(2)
+                .extracting(FakeServer.Received::body)
+                .containsOnly(proxy.received().get(0).body());
+    }
+
+    static final class Till extends DurableEntity<Till, Long> {
+        record Pay(List<Shop.Payment> payments) implements Request<Till, Long> {}
+
+        Till() {
+            super(0L);
+        }
+    }
+
+    private static Shop.Mirror.Echo echo() {
+        return new Shop.Mirror.Echo(new Shop.Order(List.of(), Optional.empty(), Instant.EPOCH, 1, BigDecimal.ONE));
     }
 
     @Test

@@ -65,7 +65,7 @@ final class FakeServer implements AutoCloseable {
     }
 
     static Step reply(String json) {
-        return respond(200, "application/json", json);
+        return respond(200, "application/json\r\nMuster-Response: 1", json);
     }
 
     static Step problem(ProblemType type) {

@@ -21,8 +21,9 @@ public record ApiResponse(
         Map<String, String> headers,
         byte[] body,
         @Nullable ServerSentEvents events) {
+    /** Clients rely on these to distinguish a node's reply from a gateway's own response. */
     private static final Map<String, String> COMMON_HEADERS =
-            Map.of("Cache-Control", "no-store", "X-Content-Type-Options", "nosniff");
+            Map.of("Cache-Control", "no-store", "X-Content-Type-Options", "nosniff", "Muster-Response", "1");
 
     private static final ApiResponse EMPTY = new ApiResponse(204, COMMON_HEADERS, new byte[0], null);
     private static final Map<String, String> JSON_HEADERS = EMPTY.with("Content-Type", "application/json").headers;

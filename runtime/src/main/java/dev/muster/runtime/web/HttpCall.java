@@ -47,6 +47,8 @@ final class HttpCall {
         // With no-referrer, browsers would post the forms of our own pages with "Origin: null".
         headers.put("Referrer-Policy", "same-origin");
         headers.put("Cache-Control", "no-store");
+        // Lets ctl distinguish a node from a gateway.
+        headers.put("Muster-Response", "1");
         if (origin.isPresent() && host.isPresent() && isOriginAllowed) {
             headers.put("Access-Control-Allow-Origin", origin.get());
             headers.put("Vary", "Origin");

@@ -15,24 +15,28 @@ record ApiAttempt(CtlExitCode exitCode, String text, boolean isTransient) {
     private static final Set<String> TRANSIENT_PROBLEMS =
             Set.of("overloaded", "request-timeout", "timeout", "unavailable", "write-failed");
 
-    /**
-     * The statuses with which a gateway refuses a request instead of forwarding it. Others can follow a request that
-     * has run: 303 points to its result, and a gateway may send 408 when it stops waiting for the node.
-     */
-    private static final Set<Integer> GATEWAY_REFUSALS =
-            Set.of(301, 302, 307, 308, 400, 404, 405, 407, 413, 414, 415, 429, 431);
-
     /** The status with which nginx reports a request that it abandoned after forwarding it. */
     private static final int CLIENT_CLOSED_REQUEST = 499;
 
-    static ApiAttempt ofResponse(String baseUrl, int status, String contentType, byte[] body) {
-        if (status == 204 || (status == 200 && contentType.startsWith("application/json"))) {
+    static ApiAttempt ofResponse(String baseUrl, int status, String contentType, boolean hasNodeHeaders, byte[] body) {
+        JsonNode document = Http.parseJson(body);
+        boolean isSuccess = status == 204 || (status == 200 && contentType.startsWith("application/json"));
+        // A gateway may remove the node's headers, but its own page is never a bare number or boolean.
+        if (isSuccess && (hasNodeHeaders || document.isNumber() || document.isBoolean())) {
             return new ApiAttempt(CtlExitCode.OK, new String(body, StandardCharsets.UTF_8), false);
         }
-        JsonNode problem = Http.parseJson(body);
-        return problem.path("type").asText().startsWith(PROBLEM_PREFIX)
-                ? ofProblem(status, problem)
-                : ofForeignResponse(baseUrl, status);
+        // A document with another status is one that a gateway has fetched from a node as its error page.
+        boolean hasOwnStatus = document.path("status").asInt(status) == status;
+        if (hasOwnStatus && document.path("type").asText().startsWith(PROBLEM_PREFIX)) {
+            return ofProblem(status, document);
+        } else if (hasOwnStatus && hasNodeHeaders && CtlResponse.isUnknownRoute(document)) {
+            return new ApiAttempt(
+                    CtlExitCode.UNAVAILABLE,
+                    describeForeign(baseUrl, status)
+                            + "check that --api-url names the API, and not the operator's port",
+                    false);
+        }
+        return ofForeignResponse(baseUrl, status);
     }
 
     /** Relies on the document's {@code outcome}, so that the problem types of later releases are classified safely. */
@@ -50,22 +54,19 @@ record ApiAttempt(CtlExitCode exitCode, String text, boolean isTransient) {
                 exitCode, name + ": " + problem.path("detail").asText(), TRANSIENT_PROBLEMS.contains(name));
     }
 
-    /** A proxy that fails, or that replaces the response with its own page, may have forwarded the request. */
+    /** A proxy may serve its own page, with any status, after it has forwarded the request. */
     private static ApiAttempt ofForeignResponse(String baseUrl, int status) {
-        String summary = baseUrl + " returned HTTP " + status + ", but not from Muster's HTTP API; ";
-        if (status == 401 || status == 403) {
-            return new ApiAttempt(
-                    CtlExitCode.ACCESS_DENIED, summary + "pass credentials with --api-token-file or --header", false);
-        } else if (GATEWAY_REFUSALS.contains(status)) {
-            return new ApiAttempt(
-                    CtlExitCode.UNAVAILABLE,
-                    summary + "check that --api-url names the API, and not the operator's port or a redirect",
-                    status == 429);
-        }
+        String advice = status == 401 || status == 403
+                ? "pass credentials with --api-token-file or --header"
+                : "check --api-url and any proxy";
         return new ApiAttempt(
                 CtlExitCode.OUTCOME_UNKNOWN,
-                summary + "check --api-url and any proxy",
-                status == 408 || status >= CLIENT_CLOSED_REQUEST);
+                describeForeign(baseUrl, status) + advice,
+                status == 408 || status == 429 || status >= CLIENT_CLOSED_REQUEST);
+    }
+
+    private static String describeForeign(String baseUrl, int status) {
+        return baseUrl + " returned HTTP " + status + ", but not from Muster's HTTP API; ";
     }
 
     /** Returns whether the entity itself answered, which also settles the outcome of earlier attempts with the key. */

@@ -187,7 +187,11 @@ final class ApiHttpClient {
             out.write(call.body());
         }
         return ApiAttempt.ofResponse(
-                baseUrl, http.getResponseCode(), Http.header(http, "Content-Type"), Http.readBody(http));
+                baseUrl,
+                http.getResponseCode(),
+                Http.header(http, "Content-Type"),
+                Http.hasNodeHeaders(http),
+                Http.readBody(http));
     }
 
     /** Percent-encodes a path segment or a key. A proxy would resolve the segments "." and ".." if they were bare. */

@@ -215,7 +215,9 @@ public final class Ctl {
         Duration effectiveTimeout = resolveTimeout(defaultTimeout);
         JsonNode response = new NodeHttpClient(resolveUrl(), resolveTokenFile()).send(request, effectiveTimeout);
         if (!response.has(requiredField)) {
-            throw new CtlException(CtlExitCode.UNAVAILABLE, "the server at " + resolveUrl() + " is not a Muster node");
+            throw new CtlException(
+                    CtlExitCode.UNAVAILABLE,
+                    "the server at " + resolveUrl() + " is not a Muster node" + request.unknownOutcomeNote());
         }
         return response;
     }

@@ -24,6 +24,15 @@ record CtlRequest(String method, String target, boolean needsToken) {
         return new CtlRequest("POST", path, true);
     }
 
+    boolean isChange() {
+        return method.equals("POST");
+    }
+
+    /** Returns what to append to an error if the request may have been sent and no node has responded. */
+    String unknownOutcomeNote() {
+        return isChange() ? " (outcome unknown; the node may still have carried out the command)" : "";
+    }
+
     /** Returns a copy with an added query parameter, or this request if the value is null. */
     CtlRequest withParameter(String name, @Nullable Object value) {
         if (value == null) {

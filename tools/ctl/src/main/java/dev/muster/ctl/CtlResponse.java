@@ -8,8 +8,11 @@ import com.fasterxml.jackson.databind.JsonNode;
  *
  * <p>Nodes of every release reject a request with a problem document that has a {@code detail} and neither {@code type}
  * nor {@code instance}, and they never redirect. Any other error response comes from an intermediary.
+ *
+ * @param mayBeFromNode false if the request was a change and the response lacks the headers of a node
  */
-record CtlResponse(int status, JsonNode document, String contentType, String location, String server) {
+record CtlResponse(
+        int status, JsonNode document, String contentType, String location, String server, boolean mayBeFromNode) {
     private static final int MAX_QUOTED_CHARS = 200;
 
     /** Returns whether an intermediary may be asking for credentials. */
@@ -19,13 +22,13 @@ record CtlResponse(int status, JsonNode document, String contentType, String loc
 
     /**
      * Returns the exit code for a failed request. Status 401 or 403 means that access was denied, whether the node or a
-     * proxy sent it. A 5xx status, an unknown route or a response without a problem detail means that the node is
+     * proxy sent it. A 5xx status, an unknown route or any other response of a proxy means that the node is
      * unavailable.
      */
     CtlExitCode exitCode() {
         if (isAccessDenied()) {
             return CtlExitCode.ACCESS_DENIED;
-        } else if (detail().isEmpty() || isUnknownRoute() || status >= 500) {
+        } else if (!isFromNode() || isUnknownRoute() || status >= 500) {
             return CtlExitCode.UNAVAILABLE;
         }
         return status == 400 ? CtlExitCode.USAGE_ERROR : CtlExitCode.FAILURE;
@@ -36,6 +39,10 @@ record CtlResponse(int status, JsonNode document, String contentType, String loc
         if (isFromNode() && !isUnknownRoute()) {
             return detail() + (status == 401 && !sentToken ? "; pass the token with --token-file" : "");
         }
+        return explainForeignResponse(baseUrl, sentToken) + (isFromNode() ? "" : request.unknownOutcomeNote());
+    }
+
+    private String explainForeignResponse(String baseUrl, boolean sentToken) {
         String summary =
                 baseUrl + " returned HTTP " + status + ", but not from a Muster endpoint" + describeResponder() + "; ";
         String tokenAdvice = sentToken
@@ -49,8 +56,7 @@ record CtlResponse(int status, JsonNode document, String contentType, String loc
             return summary + "something in front of Muster redirected the request, and redirects are not followed."
                     + " If that is the node's address, use it in --url. If it is a login page: " + tokenAdvice;
         } else if (status >= 500) {
-            return summary + "something in front of Muster failed or could not reach the node"
-                    + (request.method().equals("POST") ? ". The node may still have carried out the command" : "");
+            return summary + "something in front of Muster failed or could not reach the node";
         } else if (status == 404) {
             return summary + "the address or its path is wrong, or the node runs an earlier release";
         } else if (status >= 400) {
@@ -61,7 +67,8 @@ record CtlResponse(int status, JsonNode document, String contentType, String loc
     }
 
     private boolean isFromNode() {
-        return contentType.startsWith("application/problem+json")
+        return mayBeFromNode
+                && contentType.startsWith("application/problem+json")
                 && !detail().isEmpty()
                 && !document.has("type")
                 && !document.has("instance");
@@ -76,7 +83,12 @@ record CtlResponse(int status, JsonNode document, String contentType, String loc
     }
 
     private boolean isUnknownRoute() {
-        return detail().startsWith("nothing is served at");
+        return isUnknownRoute(document);
+    }
+
+    /** Returns whether a problem document is that of a node's web server for a path that it does not serve. */
+    static boolean isUnknownRoute(JsonNode problem) {
+        return problem.path("detail").asText().startsWith("nothing is served at");
     }
 
     private String detail() {

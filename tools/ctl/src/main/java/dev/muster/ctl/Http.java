@@ -115,6 +115,19 @@ final class Http {
         return Objects.requireNonNullElse(http.getHeaderField(name), "");
     }
 
+    /** Returns whether a response has the header that marks a node's, or the two that nodes of every version send. */
+    static boolean hasNodeHeaders(HttpURLConnection http) {
+        return http.getHeaderField("Muster-Response") != null
+                || (hasHeader(http, "Cache-Control", "no-store")
+                        && hasHeader(http, "X-Content-Type-Options", "nosniff"));
+    }
+
+    private static boolean hasHeader(HttpURLConnection http, String name, String value) {
+        return http.getHeaderFields().entrySet().stream()
+                .anyMatch(header -> name.equalsIgnoreCase(header.getKey())
+                        && header.getValue().contains(value));
+    }
+
     static String readToken(Path file) {
         try (InputStream in = Files.newInputStream(file)) {
             String token = new String(in.readNBytes(MAX_TOKEN_FILE_BYTES), StandardCharsets.UTF_8)

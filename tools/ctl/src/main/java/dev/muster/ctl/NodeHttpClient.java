@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,44 +43,53 @@ final class NodeHttpClient {
             token = Http.readToken(tokenFile);
             response = fetchWithTimeout(request, token, timeout);
         }
-        if (response.status() == 200 && response.document().isObject()) {
+        if (response.status() == 200
+                && response.mayBeFromNode()
+                && response.document().isObject()) {
             return response.document();
         }
         throw new CtlException(response.exitCode(), response.explainFailure(baseUrl, request, token != null));
     }
 
     private CtlResponse fetchWithTimeout(CtlRequest request, @Nullable String token, Duration timeout) {
+        AtomicBoolean isConnected = new AtomicBoolean();
         try {
-            return Http.callWithin(timeout, () -> executeRequest(request, token, timeout));
+            return Http.callWithin(timeout, () -> executeRequest(request, token, timeout, isConnected));
         } catch (TimeoutException timedOut) {
             throw new CtlException.ResponseTimeout(baseUrl + " did not respond within " + timeout.toSeconds() + " s; "
-                    + (request.method().equals("POST") ? "it may still carry out the command" : "try another node"));
+                    + (request.isChange() ? "it may still carry out the command" : "try another node"));
         } catch (ExecutionException failed) {
             throw new CtlException(
-                    CtlExitCode.UNAVAILABLE, "request to " + baseUrl + " failed: " + Http.reasonOf(failed));
+                    CtlExitCode.UNAVAILABLE,
+                    "request to " + baseUrl + " failed: " + Http.reasonOf(failed)
+                            + (isConnected.get() ? request.unknownOutcomeNote() : ""));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new CtlException.ResponseTimeout("interrupted");
+            throw new CtlException.ResponseTimeout("interrupted" + request.unknownOutcomeNote());
         }
     }
 
-    private CtlResponse executeRequest(CtlRequest request, @Nullable String token, Duration timeout)
+    private CtlResponse executeRequest(
+            CtlRequest request, @Nullable String token, Duration timeout, AtomicBoolean isConnected)
             throws IOException {
         HttpURLConnection http = Http.open(baseUrl + "/muster/" + request.target(), timeout);
         http.setRequestMethod(request.method());
         if (token != null) {
             http.setRequestProperty("Authorization", "Bearer " + token);
         }
-        if (request.method().equals("POST")) {
+        if (request.isChange()) {
             http.setRequestProperty("Content-Type", "application/json");
             http.setDoOutput(true); // Sends Content-Length: 0, which some proxies require.
         }
+        http.connect();
+        isConnected.set(true);
         int status = http.getResponseCode();
         return new CtlResponse(
                 status,
                 Http.parseJson(Http.readBody(http)),
                 Http.header(http, "Content-Type"),
                 Http.header(http, "Location"),
-                Http.header(http, "Server"));
+                Http.header(http, "Server"),
+                !request.isChange() || Http.hasNodeHeaders(http));
     }
 }

@@ -28,6 +28,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the retries and exit codes of {@code ask} against a server that gives scripted responses. */
 class AskFailuresTest {
@@ -124,9 +126,21 @@ class AskFailuresTest {
         assertFails(ask(url), 6, "HTTP 410");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {200, 302, 400, 401, 404, 429})
+    void the_json_of_a_proxy_leaves_the_outcome_unknown(int status) throws IOException {
+        assertFails(ask(serve(respond(status, "application/json", "{\"detail\":\"sorry\"}"))), 6, "HTTP " + status);
+    }
+
     @Test
-    void a_refusal_by_a_proxy_means_that_nothing_happened() throws IOException {
-        assertFails(ask(serve(respond(404, "text/html", "<p>Not found"))), 3, "HTTP 404");
+    void the_reply_of_an_earlier_node_is_recognized() throws IOException {
+        String url = serve(exchange -> {
+            exchange.getResponseHeaders().set("Cache-Control", "no-store");
+            exchange.getResponseHeaders().set("X-Content-Type-Options", "nosniff");
+            respond(200, "application/json", "{}").handle(exchange);
+        });
+
+        assertThat(ask(url).code()).isZero();
     }
 
     @Test

@@ -58,6 +58,8 @@ class BehindProxyTest {
             403 | application/problem+json | {"detail":"No","instance":"/x"}   | 4 | (detail: No)
             302 | text/html                | ''                                | 3 | /login)
             200 | text/html                | <form>                            | 3 | such as a login form
+            200 | application/json         | {"rows":[]}                       | 3 | its own page
+            409 | application/problem+json | {"detail":"Conflict"}             | 3 | (detail: Conflict)
             429 | text/html                | <h1>Slow down</h1>                | 3 | rejected the request
             504 | text/html                | <h1>Gateway Timeout</h1>          | 3 | may still have carried out
             """)
@@ -67,7 +69,7 @@ class BehindProxyTest {
         CtlRun run = CtlRun.at(url, "log", "debug", "--json");
 
         assertThat(run.err())
-                .contains("something in front of Muster", advice)
+                .contains("something in front of Muster", advice, "outcome unknown")
                 .doesNotContain("secret")
                 .hasLineCount(1);
         assertThat(run.out()).isEmpty();

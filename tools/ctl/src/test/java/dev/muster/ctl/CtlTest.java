@@ -47,6 +47,7 @@ class CtlTest {
             exchange.getResponseHeaders().set("Location", url + "/elsewhere");
             exchange.getResponseHeaders()
                     .set("Content-Type", status < 400 ? "application/json" : "application/problem+json");
+            exchange.getResponseHeaders().set("Muster-Response", "1");
             exchange.sendResponseHeaders(status, 0);
             exchange.getResponseBody().write(body.getBytes(UTF_8));
             exchange.getResponseBody().flush();
