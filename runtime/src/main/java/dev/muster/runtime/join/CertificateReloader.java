@@ -82,7 +82,11 @@ final class CertificateReloader {
         try {
             TlsStores candidate = new TlsStores(lastContents, tls.password().get());
             notYetValid = hasValidityStarted(candidate, now) ? null : candidate;
-            candidate.requireUsable(now);
+            if (stores.reliesOnPeerTrust() && candidate.reliesOnPeerTrust()) {
+                candidate.requireWithinValidityPeriod(now);
+            } else {
+                candidate.requireUsable(now);
+            }
             switchTo(candidate, now);
         } catch (RuntimeException e) { // catch everything, or the scheduler would stop polling
             LOG.warn("Keeping the previous TLS stores, because the new ones cannot be used: {}", e.getMessage());

@@ -1,5 +1,6 @@
 package dev.muster.runtime.join;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.TlsSettings;
 import java.nio.file.Path;
@@ -15,18 +16,23 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * A node's opened key store and trust store. A peer that rejects a missing or expired certificate cannot report the
  * reason to this node, so this class lets the node validate its own stores. Immutable.
  */
 public final class TlsStores {
+    private static final Logger LOG = OneLineLogger.of(NodeCertificates.class);
+
     private final FileSnapshot fileSnapshot;
     private final KeyManagerFactory keys;
     private final TrustManager[] authorities;
@@ -105,15 +111,51 @@ public final class TlsStores {
     }
 
     /**
-     * Checks that a node can start with these files. A reload applies the same checks.
+     * Checks that a node can start with these files, and warns if that depends on the trust stores of its peers.
      *
      * @throws StartFailure if a file cannot be read, or other nodes would refuse the certificate
      */
     public static void check(TlsSettings tls) {
-        new TlsStores(
-                        FileSnapshot.readConsistently(TlsFiles.of(tls)),
-                        tls.password().get())
-                .requireUsable(Instant.now());
+        TlsStores stores = new TlsStores(
+                FileSnapshot.readConsistently(TlsFiles.of(tls)), tls.password().get());
+        if (stores.reliesOnPeerTrust()) {
+            stores.requireWithinValidityPeriod(Instant.now());
+            LOG.warn(
+                    "This node's own trust store does not accept the certificate in [{}]. The node can connect only"
+                            + " to nodes that have this certificate in their trust store",
+                    stores.certificateFile());
+        } else {
+            stores.requireUsable(Instant.now());
+        }
+        CertificateUsage.findMissingPurpose(stores.certificate())
+                .ifPresent(problem -> LOG.warn(
+                        "The certificate in [{}] works only with nodes that have the certificate itself in their"
+                                + " trust store. It {}",
+                        stores.certificateFile(),
+                        problem));
+    }
+
+    /**
+     * Returns whether these stores reject their own certificate, but would work in a cluster whose nodes list each
+     * other's self-signed certificates. OpenSSL marks those as CAs by default, and keytool does not.
+     */
+    boolean reliesOnPeerTrust() {
+        boolean listsCertificates =
+                certificate().getSubjectX500Principal().equals(certificate().getIssuerX500Principal())
+                        && trustedCertificates()
+                                .anyMatch(trusted -> trusted.getBasicConstraints() < 0
+                                        || certificate().getBasicConstraints() >= 0);
+        return fileSnapshot.role() == TlsRole.NODE
+                && listsCertificates
+                && findHandshakeFailure(this).isPresent()
+                && TrialHandshake.succeedsIfTrusted(this);
+    }
+
+    private Stream<X509Certificate> trustedCertificates() {
+        return Arrays.stream(authorities)
+                .flatMap(manager -> manager instanceof X509TrustManager x509
+                        ? Arrays.stream(x509.getAcceptedIssuers())
+                        : Stream.empty());
     }
 
     /**
@@ -162,10 +204,6 @@ public final class TlsStores {
         if (fileSnapshot.role() == TlsRole.API) {
             return;
         }
-        // The handshake skips this check for a certificate that is itself in the trust store.
-        CertificateUsage.findMissingPurpose(certificate()).ifPresent(problem -> {
-            throw rejectionFailure(": the certificate in " + certificateFile() + " " + problem);
-        });
         findHandshakeFailure(this).ifPresent(reason -> {
             throw rejectionFailure(
                     CertificateUsage.findUsageProblem(certificate())
@@ -183,7 +221,7 @@ public final class TlsStores {
                 + fileSnapshot.keys().path() + explanation);
     }
 
-    private void requireWithinValidityPeriod(Instant now) {
+    void requireWithinValidityPeriod(Instant now) {
         Instant notAfter = notAfter(certificate());
         if (now.isAfter(notAfter)) {
             throw new StartFailure("the certificate in the TLS store " + certificateFile() + " expired at " + notAfter

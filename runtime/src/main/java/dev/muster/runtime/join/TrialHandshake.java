@@ -1,11 +1,15 @@
 package dev.muster.runtime.join;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
 
 /**
  * Performs a mutual TLS handshake in memory. It detects every problem that a real peer would, such as an unknown
@@ -21,9 +25,28 @@ final class TrialHandshake {
 
     /** Returns normally if each side accepts the other's certificate, and throws otherwise. */
     static void run(TlsStores clientStores, TlsStores serverStores) throws SSLException, GeneralSecurityException {
-        SSLEngine client = createEngine(clientStores);
+        run(
+                createEngine(clientStores, clientStores.trustManagers()),
+                createEngine(serverStores, serverStores.trustManagers()));
+    }
+
+    /** Returns whether a peer whose trust store contains the certificate itself would accept it. */
+    static boolean succeedsIfTrusted(TlsStores stores) {
+        try {
+            KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
+            trusted.load(null, null);
+            trusted.setCertificateEntry("peer", stores.certificate());
+            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            trust.init(trusted);
+            run(createEngine(stores, trust.getTrustManagers()), createEngine(stores, trust.getTrustManagers()));
+            return true;
+        } catch (IOException | GeneralSecurityException rejected) {
+            return false;
+        }
+    }
+
+    private static void run(SSLEngine client, SSLEngine server) throws SSLException {
         client.setUseClientMode(true);
-        SSLEngine server = createEngine(serverStores);
         server.setUseClientMode(false);
         server.setNeedClientAuth(true);
         client.beginHandshake();
@@ -40,9 +63,9 @@ final class TrialHandshake {
         throw new SSLException("the handshake did not complete");
     }
 
-    private static SSLEngine createEngine(TlsStores stores) throws GeneralSecurityException {
+    private static SSLEngine createEngine(TlsStores stores, TrustManager[] trust) throws GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLSv1.3");
-        context.init(stores.keyManagers(), stores.trustManagers(), null);
+        context.init(stores.keyManagers(), trust, null);
         SSLEngine engine = context.createSSLEngine();
         engine.setEnabledProtocols(new String[] {"TLSv1.3"});
         return engine;

@@ -52,6 +52,10 @@ class PemFilesTest {
         issue("server", P256, "-addext extendedKeyUsage=serverAuth");
         issue("client", P256, "-addext extendedKeyUsage=clientAuth");
         issue("unsigning", P256, "-addext keyUsage=keyAgreement");
+        for (String name : List.of("left", "right")) {
+            openssl("req -x509 -noenc -addext extendedKeyUsage=serverAuth -newkey " + P256 + " -subj /CN=" + name
+                    + " -keyout " + name + ".key -out " + name + ".crt");
+        }
         openssl("pkcs8 -topk8 -in ec.key -out encrypted.key -passout pass:" + PASSWORD);
         openssl("pkcs8 -topk8 -scrypt -in ec.key -out scrypt.key -passout pass:" + PASSWORD);
         openssl("pkcs12 -export -nokeys -in root.crt -out nokeys.p12 -passout pass:" + PASSWORD);
@@ -134,6 +138,19 @@ class PemFilesTest {
         assertThatThrownBy(() -> TlsStores.check(tls))
                 .isInstanceOf(StartFailure.class)
                 .hasMessageContaining(cause);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"left, left.crt, left, left.crt", "left, right.crt, right, left.crt"})
+    void nodes_that_trust_each_others_server_certificate_start_and_connect(
+            String first, String trustedByFirst, String second, String trustedBySecond) {
+        TlsSettings client = files(first + ".key", first + ".crt", trustedByFirst);
+        TlsSettings server = files(second + ".key", second + ".crt", trustedBySecond);
+
+        TlsStores.check(client);
+        TlsStores.check(server);
+
+        assertThat(open(client).findHandshakeFailure(open(server))).isEmpty();
     }
 
     @Test
