@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -272,6 +273,28 @@ class BlockingHandlersTest {
             assertThat(limited.saturationReason()).isEmpty();
         } finally {
             reply.complete(null);
+            kit.shutdownTestKit();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void as_many_handlers_can_block_as_the_default_dispatcher_has_threads(@TempDir Path snapshots) {
+        ActorTestKit kit = TestNode.start(
+                snapshots,
+                Map.of(
+                        "pekko.actor.default-dispatcher.executor",
+                        "thread-pool-executor",
+                        "pekko.actor.default-dispatcher.thread-pool-executor.fixed-pool-size",
+                        600));
+        Semaphore permits = new Semaphore(0);
+        try {
+            IntStream.range(0, 590)
+                    .forEach(i -> EntityThreads.of(kit.system()).executor().execute(permits::acquireUninterruptibly));
+
+            patiently().until(() -> permits.getQueueLength() == 590);
+        } finally {
+            permits.release(590);
             kit.shutdownTestKit();
         }
     }

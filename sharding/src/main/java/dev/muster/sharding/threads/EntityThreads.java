@@ -17,7 +17,6 @@ import java.util.stream.Collectors;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
-import org.apache.pekko.dispatch.ThreadPoolConfig;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -49,9 +48,10 @@ public final class EntityThreads implements Extension, EntityExecutor {
 
     private EntityThreads(ExtendedActorSystem system) {
         Config config = system.settings().config();
-        int minThreads = defaultParallelism(config);
+        int minThreads = DefaultDispatcherSize.parallelism(config);
         this.limits = BlockingLimits.read(config);
-        this.maxBlocked = Math.max(minThreads, limits.maxHandlers());
+        this.maxBlocked =
+                Math.max(minThreads, Math.max(limits.maxHandlers(), DefaultDispatcherSize.maxThreads(config)));
         this.classLoader = system.dynamicAccess().classLoader();
         this.pool = new EntityPool(
                 system.name() + "-muster-entity",
@@ -70,15 +70,6 @@ public final class EntityThreads implements Extension, EntityExecutor {
 
     public static EntityThreads of(ClassicActorSystemProvider system) {
         return ID.get(system);
-    }
-
-    /** Applications size the entity pool with the parallelism settings of Pekko's default dispatcher. */
-    private static int defaultParallelism(Config config) {
-        Config forkJoin = config.getConfig("pekko.actor.default-dispatcher.fork-join-executor");
-        return ThreadPoolConfig.scaledPoolSize(
-                forkJoin.getInt("parallelism-min"),
-                forkJoin.getDouble("parallelism-factor"),
-                forkJoin.getInt("parallelism-max"));
     }
 
     /** Returns the executor for handlers and for the callbacks of asks. */
