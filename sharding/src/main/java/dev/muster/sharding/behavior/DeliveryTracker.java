@@ -358,7 +358,7 @@ public final class DeliveryTracker {
             return EncodedReply.failure(ReplyStatus.REJECTED, reject.reason());
         }
         if (output instanceof BehaviorOutput.Reply reply) {
-            return EncodedReply.success(protocol.encodeReply(request, reply.value()));
+            return EncodedReply.success(protocol.encodeStoredReply(request, reply.value()));
         }
         if (output instanceof BehaviorOutput.Fail fail) {
             throw new WriteAbortedException(fail.cause());

@@ -21,11 +21,12 @@ public final class CodecRoundTrip {
         return received;
     }
 
+    /** Encodes a request as an outbox message. */
     public static EncodedValue encodeRequest(Class<?> entityClass, Object request) {
         Class<?> type = request.getClass();
         TypeCodec codec =
                 new TypeCodec(RequestTypes.resolveRequestType(type, entityClass), WireNames.displayName(type));
-        return new EncodedValue(WireNames.versionedNameOf(type), codec.encode(request));
+        return new EncodedValue(WireNames.versionedNameOf(type), codec.encodeForStorage(request));
     }
 
     /** Returns the request as an entity with the given protocol would receive it. */

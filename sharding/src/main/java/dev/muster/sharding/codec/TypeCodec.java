@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Jackson introspects the type on first use and the result is cached. Thread safe; threads that race on first use
  * repeat that work.
  *
- * <p>Every encoded value can be decoded: a value that exceeds a limit of the parser is rejected before it is sent or
- * stored.
+ * <p>A value that exceeds a limit of the parser is rejected before it is sent or stored. {@link #encodeForStorage} also
+ * rejects one that would not be read back whole.
  */
 public final class TypeCodec {
     /** A value up to this size cannot contain a key, string or number that exceeds the limits of the parser. */
@@ -32,6 +32,7 @@ public final class TypeCodec {
     private volatile @Nullable ObjectWriter writer;
     private volatile @Nullable ObjectReader reader;
     private volatile @Nullable ObjectReader strictReader;
+    private volatile @Nullable ReadBackCheck readBackCheck;
 
     /** Creates a codec; {@code description} identifies its values in error messages. */
     TypeCodec(JavaType type, String description) {
@@ -82,6 +83,34 @@ public final class TypeCodec {
      * @throws UnserializableMessage if the value exceeds a limit or contains something that cannot be encoded
      */
     public Cbor encode(@Nullable Object value) {
+        return encode(value, MAX_UNVERIFIED_BYTES);
+    }
+
+    /**
+     * Encodes a value that is going to be stored.
+     *
+     * @throws UnserializableMessage if {@link #encode} would, or if decoding would fail or lose data
+     */
+    Cbor encodeForStorage(@Nullable Object value) {
+        Cbor encoded = encode(value, Integer.MAX_VALUE); // The check below covers the limits of the parser.
+        try {
+            if (!readBackCheck().isCertainlyReadable(value)) {
+                requireWithinReadLimits(encoded.bytes());
+                decode(encoded);
+            }
+            return encoded;
+        } catch (IOException overLimit) {
+            throw new UnserializableMessage(description + " cannot be encoded: " + messageOf(overLimit), overLimit);
+        } catch (ReadBackCheck.DataLossException loss) {
+            throw new UnserializableMessage(description + " would not be read back whole: " + loss.getMessage(), loss);
+        } catch (RuntimeException unreadable) {
+            throw new UnserializableMessage(
+                    description + " cannot be decoded once it is stored: " + DecodeFailures.describe(unreadable),
+                    unreadable);
+        }
+    }
+
+    private Cbor encode(@Nullable Object value, int maxUnverifiedBytes) {
         try {
             byte[] bytes = writer().writeValueAsBytes(value);
             if (bytes.length > WireCodec.MAX_VALUE_BYTES) {
@@ -89,7 +118,7 @@ public final class TypeCodec {
                         + " bytes, more than the " + WireCodec.MAX_VALUE_BYTES
                         + " that can be sent (muster.largest-message) or stored");
             }
-            if (bytes.length > MAX_UNVERIFIED_BYTES) {
+            if (bytes.length > maxUnverifiedBytes) {
                 requireWithinReadLimits(bytes);
             }
             return new Cbor(bytes);
@@ -158,6 +187,15 @@ public final class TypeCodec {
                 }
             }
         }
+    }
+
+    private ReadBackCheck readBackCheck() {
+        ReadBackCheck cached = readBackCheck;
+        if (cached == null) {
+            cached = new ReadBackCheck(type);
+            readBackCheck = cached;
+        }
+        return cached;
     }
 
     private ObjectWriter writer() {

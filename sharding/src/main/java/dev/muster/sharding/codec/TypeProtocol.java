@@ -214,6 +214,12 @@ public final class TypeProtocol {
         return new EncodedValue(requestType.name(), requestType.request().encode(request));
     }
 
+    /** Encodes an outbox message or a reminder, which must be read back whole. */
+    public EncodedValue encodeStoredRequest(Object request) {
+        RequestType requestType = requests.getByClass(request.getClass());
+        return new EncodedValue(requestType.name(), requestType.request().encodeForStorage(request));
+    }
+
     /**
      * Decodes a request, and upcasts it if it has a legacy version.
      *
@@ -293,8 +299,17 @@ public final class TypeProtocol {
     }
 
     public Cbor encodeReply(Class<?> request, @Nullable Object reply) {
+        return encodeReplyWith(request, codec -> codec.encode(reply));
+    }
+
+    /** Encodes a reply that is stored for a repeated request, and must be read back whole. */
+    public Cbor encodeStoredReply(Class<?> request, @Nullable Object reply) {
+        return encodeReplyWith(request, codec -> codec.encodeForStorage(reply));
+    }
+
+    private Cbor encodeReplyWith(Class<?> request, Function<TypeCodec, Cbor> encoder) {
         try {
-            return requests.getByClass(request).reply().encode(reply);
+            return encoder.apply(requests.getByClass(request).reply());
         } catch (UnserializableMessage unserializable) {
             throw unserializable;
         } catch (Throwable thrown) { // Accessors are user code, and Jackson does not wrap an Error.
@@ -382,6 +397,11 @@ public final class TypeProtocol {
 
     public EncodedValue encodeState(Object value) {
         return states.encodeCurrent(name, value);
+    }
+
+    /** Encodes a state only to show it, so it need not be read back whole. */
+    public EncodedValue encodeStateForDisplay(Object value) {
+        return states.encodeCurrent(name, value, TypeCodec::encode);
     }
 
     /** Extracts the components that another release added to a stored state of the current version. */

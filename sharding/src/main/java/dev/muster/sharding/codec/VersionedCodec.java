@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -74,13 +75,17 @@ final class VersionedCodec {
     }
 
     EncodedValue encodeCurrent(String baseName, Object value) {
+        return encodeCurrent(baseName, value, TypeCodec::encodeForStorage);
+    }
+
+    EncodedValue encodeCurrent(String baseName, Object value, BiFunction<TypeCodec, Object, Cbor> encoding) {
         String name = versionedName(baseName, currentVersions.getOrDefault(baseName, 1));
         Version registered = byName.get(name);
         if (registered == null || !registered.type().getRawClass().isInstance(value)) {
             throw new UnserializableMessage(
                     entityTypeName + " has no " + kind + " " + value.getClass().getName());
         }
-        return new EncodedValue(name, registered.encoder().encode(value));
+        return new EncodedValue(name, encoding.apply(registered.encoder(), value));
     }
 
     /** Returns the protocol lines of the types that the versions contain. */
@@ -136,7 +141,7 @@ final class VersionedCodec {
             throw new UnserializableMessage(entityTypeName + " has no earlier " + kind + " "
                     + value.getClass().getName());
         }
-        return new EncodedValue(name, registered.encoder().encode(value));
+        return new EncodedValue(name, registered.encoder().encodeForStorage(value));
     }
 
     /**

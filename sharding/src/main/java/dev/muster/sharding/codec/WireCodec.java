@@ -57,7 +57,7 @@ public final class WireCodec {
 
     static final int MAX_NESTING_DEPTH = 100;
 
-    /** The maximum length of a map key. */
+    /** The maximum length of a map key. The CBOR parser counts it in bytes of UTF-8. */
     public static final int MAX_KEY_CHARS = 50_000;
 
     static final ObjectMapper MAPPER = createMapper();

@@ -185,7 +185,8 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     public EncodedValue encodeRequest(Object request) {
         gateway.protocol().requireInboxSupport();
         gateway.typeContext().requireJournalFence();
-        EncodedValue encoded = gateway.typeContext().encodeRequest(request);
+        EncodedValue encoded =
+                gateway.typeContext().requireFits(request, gateway.protocol().encodeStoredRequest(request));
         return gateway.typeContext().rollout().chooseRequestEncoding(gateway.protocol(), request, encoded);
     }
 

@@ -1,0 +1,324 @@
+package dev.muster.sharding.codec;
+
+import com.fasterxml.jackson.databind.JavaType;
+import java.lang.reflect.Array;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.RecordComponent;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that the values of one type would be read back whole. Thread safe.
+ *
+ * <p>The decoder puts elements into collections of the declared type, and passes components to constructors. Either can
+ * lose data: a comparator or an identity set keeps elements apart that the new collection merges, and a constructor may
+ * reject or alter what it has produced itself. This class performs these two steps in memory, which is much cheaper
+ * than decoding because it shares all strings and numbers with the original. Constructors get copies or read-only views
+ * of collections, so that they do not change the original.
+ */
+final class ReadBackCheck {
+    // Values within these bounds are certainly within the limits of the parser.
+    private static final int SAFE_KEY_CHARS = WireCodec.MAX_KEY_CHARS / 3;
+    private static final int SAFE_NUMBER_BITS = 1000;
+    private static final int SAFE_DEPTH = WireCodec.MAX_NESTING_DEPTH / 2;
+
+    private static final Copier SHARED = (value, pass) -> value;
+
+    private static final Set<Class<?>> IMMUTABLE_CLASSES = Set.copyOf(List.of(
+            Set.of().getClass(),
+            Set.of(1).getClass(),
+            Map.of().getClass(),
+            Map.of(1, 1).getClass()));
+    private static final Set<Class<?>> HASH_CLASSES =
+            Set.of(HashSet.class, LinkedHashSet.class, HashMap.class, LinkedHashMap.class);
+
+    private final Copier root;
+
+    /** Indicates that a value would lose data. The message contains no part of the value. */
+    static final class DataLossException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        DataLossException(String message) {
+            super(message);
+        }
+    }
+
+    /** Builds what the decoder would build from a value of one declared type. */
+    private interface Copier {
+        Object copy(Object value, Pass pass) throws DataLossException, ReflectiveOperationException;
+    }
+
+    /** The state of one check. */
+    private static final class Pass {
+        private int depth;
+        private boolean isNearLimit;
+
+        @Nullable
+        Object copy(Copier copier, @Nullable Object value) throws DataLossException, ReflectiveOperationException {
+            if (value == null || copier == SHARED) {
+                return value;
+            }
+            depth++;
+            isNearLimit |= depth > SAFE_DEPTH;
+            Object copy = copier.copy(value, this);
+            depth--;
+            return copy;
+        }
+    }
+
+    ReadBackCheck(JavaType type) {
+        this.root = copierOf(type, new HashMap<>());
+    }
+
+    /**
+     * Checks a value that has been encoded. Returns false if only decoding can show whether it is readable, because it
+     * is close to a limit of the parser or because user code has thrown.
+     */
+    boolean isCertainlyReadable(@Nullable Object value) throws DataLossException {
+        Pass pass = new Pass();
+        try {
+            pass.copy(root, value);
+            return !pass.isNearLimit;
+        } catch (ReflectiveOperationException | RuntimeException thrown) {
+            return false;
+        }
+    }
+
+    private static Copier copierOf(JavaType type, Map<JavaType, Copier> records) {
+        Class<?> raw = type.getRawClass();
+        if (raw == BigInteger.class || raw == BigDecimal.class) {
+            return ReadBackCheck::checkNumber;
+        } else if (raw.isPrimitive() || raw.isEnum() || KotlinClass.isUnit(raw)) {
+            return SHARED;
+        } else if (type.isContainerType()) {
+            Copier content = copierOf(type.getContentType(), records);
+            if (raw.isArray()) {
+                return (value, pass) -> copyArray(raw, value, content, pass);
+            }
+            return type.isMapLikeType()
+                    ? (value, pass) -> copyMap(raw, (Map<?, ?>) value, content, pass)
+                    : (value, pass) -> copyCollection(raw, (Collection<?>) value, content, pass);
+        } else if (raw == Optional.class) {
+            Copier content = copierOf(Objects.requireNonNull(OptionalModule.valueTypeOf(type)), records);
+            return (value, pass) -> Optional.ofNullable(pass.copy(content, ((Optional<?>) value).orElse(null)));
+        } else if (KotlinValueClass.isValueClass(raw)) {
+            KotlinValueClass valueClass = KotlinValueClass.of(raw);
+            Copier content = copierOf(valueClass.wrappedType(type), records);
+            return (value, pass) -> valueClass.wrap(content.copy(valueClass.unwrap(value), pass));
+        } else if (Component.isRecordLike(raw)) {
+            Copier known = records.get(type);
+            return known == null ? new RecordCopier(type, records) : known;
+        } else if (WireNames.isSealedHierarchy(raw)) {
+            Map<Class<?>, Copier> leaves = new HashMap<>();
+            for (Class<?> leaf : WireNames.leafSubtypes(raw)) {
+                if (Component.isRecordLike(leaf)) {
+                    leaves.put(leaf, copierOf(WireCodec.typeFactory().constructSpecializedType(type, leaf), records));
+                }
+            }
+            return (value, pass) ->
+                    leaves.getOrDefault(value.getClass(), SHARED).copy(value, pass);
+        }
+        return SHARED;
+    }
+
+    private static Object checkNumber(Object number, Pass pass) {
+        BigInteger digits = number instanceof BigDecimal decimal ? decimal.unscaledValue() : (BigInteger) number;
+        pass.isNearLimit |= digits.bitLength() > SAFE_NUMBER_BITS;
+        return number;
+    }
+
+    private static Object copyArray(Class<?> declared, Object array, Copier content, Pass pass)
+            throws DataLossException, ReflectiveOperationException {
+        int length = Array.getLength(array);
+        Object copy = Array.newInstance(declared.getComponentType(), length);
+        System.arraycopy(array, 0, copy, 0, length);
+        for (int index = 0; content != SHARED && index < length; index++) {
+            Array.set(copy, index, pass.copy(content, Array.get(array, index)));
+        }
+        return copy;
+    }
+
+    private static Object copyCollection(Class<?> declared, Collection<?> elements, Copier content, Pass pass)
+            throws DataLossException, ReflectiveOperationException {
+        Object view = content == SHARED ? findView(declared, elements) : null;
+        if (view != null) {
+            return view;
+        }
+        Collection<@Nullable Object> copy;
+        if (declared == SortedSet.class) {
+            copy = new TreeSet<>();
+        } else {
+            copy = declared == Set.class ? new LinkedHashSet<>(2 * elements.size()) : new ArrayList<>(elements.size());
+        }
+        for (Object element : elements) {
+            if (element == null && declared == SortedSet.class) {
+                throw new DataLossException("a SortedSet in it contains null; declare it as a Set or a List");
+            } else if (!copy.add(pass.copy(content, element))) {
+                throw duplicateIn(declared);
+            }
+        }
+        return copy;
+    }
+
+    private static Object copyMap(Class<?> declared, Map<?, ?> map, Copier content, Pass pass)
+            throws DataLossException, ReflectiveOperationException {
+        Object view = findView(declared, map);
+        if (view != null) {
+            for (Map.Entry<?, ?> entry : map.entrySet()) {
+                pass.isNearLimit |= isLongKey(entry.getKey());
+                pass.copy(content, entry.getValue());
+            }
+            return view;
+        }
+        Map<Object, @Nullable Object> copy =
+                declared == SortedMap.class ? new TreeMap<>() : new LinkedHashMap<>(2 * map.size());
+        for (Map.Entry<?, ?> entry : map.entrySet()) {
+            pass.isNearLimit |= isLongKey(entry.getKey());
+            int size = copy.size();
+            copy.put(entry.getKey(), pass.copy(content, entry.getValue()));
+            if (copy.size() == size) {
+                throw duplicateIn(declared);
+            }
+        }
+        return copy;
+    }
+
+    /**
+     * Returns a read-only view of a set or map with immutable keys if it compares them as the decoded one will, which
+     * saves the copy. Returns null otherwise.
+     */
+    private static @Nullable Object findView(Class<?> declared, Object container) {
+        if (container instanceof SortedSet<?> set) {
+            return declared == SortedSet.class && set.comparator() == null
+                    ? Collections.unmodifiableSortedSet(set)
+                    : null;
+        } else if (container instanceof SortedMap<?, ?> map) {
+            return map.comparator() == null ? Collections.unmodifiableSortedMap(map) : null;
+        } else if (HASH_CLASSES.contains(container.getClass())) {
+            return container instanceof Set<?> set
+                    ? Collections.unmodifiableSet(set)
+                    : Collections.unmodifiableMap((Map<?, ?>) container);
+        }
+        return IMMUTABLE_CLASSES.contains(container.getClass()) ? container : null;
+    }
+
+    private static boolean isLongKey(Object key) {
+        if (key instanceof String || key instanceof URI || key instanceof Locale) {
+            return key.toString().length() > SAFE_KEY_CHARS;
+        }
+        return KotlinValueClass.isValueClass(key.getClass())
+                && isLongKey(KotlinValueClass.of(key.getClass()).unwrap(key));
+    }
+
+    private static DataLossException duplicateIn(Class<?> declared) {
+        String method = declared == SortedSet.class || declared == SortedMap.class ? "compareTo" : "equals";
+        return new DataLossException("a " + declared.getSimpleName() + " in it has entries that " + method
+                + " does not distinguish, and comparators and identities are not stored; change " + method
+                + ", or use a List");
+    }
+
+    private static final class RecordCopier implements Copier {
+        private final Class<?> type;
+        private final List<Component> components;
+        private final List<Copier> copiers = new ArrayList<>();
+        /** Null for a Kotlin class. */
+        private final @Nullable Constructor<?> constructor;
+
+        RecordCopier(JavaType declared, Map<JavaType, Copier> records) {
+            this.type = declared.getRawClass();
+            this.components = Component.listOf(type);
+            this.constructor = type.isRecord() ? canonicalConstructorOf(type) : null;
+            records.put(declared, this); // The type may contain itself.
+            components.forEach(component -> copiers.add(copierOf(component.resolveType(declared), records)));
+        }
+
+        private static Constructor<?> canonicalConstructorOf(Class<?> type) {
+            try {
+                Constructor<?> canonical = type.getDeclaredConstructor(Arrays.stream(type.getRecordComponents())
+                        .map(RecordComponent::getType)
+                        .toArray(Class<?>[]::new));
+                canonical.setAccessible(true);
+                return canonical;
+            } catch (NoSuchMethodException impossible) {
+                throw new LinkageError(type.getName() + " has no canonical constructor", impossible);
+            }
+        }
+
+        @Override
+        public Object copy(Object value, Pass pass) throws DataLossException, ReflectiveOperationException {
+            @Nullable Object[] arguments = new Object[components.size()];
+            for (int index = 0; index < arguments.length; index++) {
+                arguments[index] =
+                        pass.copy(copiers.get(index), components.get(index).readValue(value));
+            }
+            Object copy = constructor == null
+                    ? KotlinClass.of(type).create(arguments, new BitSet())
+                    : constructor.newInstance(arguments);
+            for (int index = 0; index < arguments.length; index++) {
+                if (!hasSameContent(arguments[index], components.get(index).readValue(copy))) {
+                    throw new DataLossException(WireNames.displayName(type) + " changes its component "
+                            + components.get(index).name()
+                            + " each time it is constructed; move that to a factory method");
+                }
+            }
+            return copy;
+        }
+    }
+
+    /** Is more lenient than {@code equals}, because a constructor may copy arrays and reorder collections. */
+    private static boolean hasSameContent(@Nullable Object before, @Nullable Object after) {
+        if (Objects.deepEquals(before, after)) {
+            return true;
+        } else if (before instanceof Collection<?> first && after instanceof Collection<?> second) {
+            return first.size() == second.size() && (hasSameSequence(first, second) || hasSameElements(first, second));
+        } else if (before instanceof Map<?, ?> first && after instanceof Map<?, ?> second) {
+            return first.size() == second.size()
+                    && second.entrySet().stream()
+                            .allMatch(entry -> hasSameContent(first.get(entry.getKey()), entry.getValue()));
+        } else if (before instanceof Object[] first && after instanceof Object[] second) {
+            return hasSameContent(Arrays.asList(first), Arrays.asList(second));
+        } else if (before instanceof Optional<?> first && after instanceof Optional<?> second) {
+            return hasSameContent(first.orElse(null), second.orElse(null));
+        }
+        return before != null
+                && after != null
+                && before.getClass() == after.getClass()
+                && Component.isRecordLike(before.getClass())
+                && Component.listOf(before.getClass()).stream()
+                        .allMatch(component -> hasSameContent(component.readValue(before), component.readValue(after)));
+    }
+
+    private static boolean hasSameSequence(Collection<?> before, Collection<?> after) {
+        Iterator<?> others = after.iterator();
+        return before.stream().allMatch(element -> hasSameContent(element, others.next()));
+    }
+
+    private static boolean hasSameElements(Collection<?> before, Collection<?> after) {
+        Set<?> others = new HashSet<>(after);
+        return before.stream()
+                .allMatch(element ->
+                        others.contains(element) || others.stream().anyMatch(other -> hasSameContent(element, other)));
+    }
+}
