@@ -33,19 +33,20 @@ final class StoredWorkflows {
      * One stored workflow.
      *
      * @param isAdvancing whether it is unfinished and has not begun to compensate, even if an undo has been requested
+     * @param isReadable whether this release can decode its plan
      * @param compensatesSkippedStep whether it is compensating a step at which an operator has requested a skip
      */
     record StoredWorkflow(
             String id,
             WorkflowStatus status,
-            boolean isAdvancing,
+            boolean isAdvancing, boolean isReadable,
             boolean isCompensating,
             boolean compensatesSkippedStep) {}
 
     /**
      * The workflows among one page of ids that match a filter.
      *
-     * @param unreadable the ids whose state this release cannot decode
+     * @param unreadable the ids whose state this release cannot decode, unless they count as stuck
      * @param next the cursor of the next page; null after the last one
      */
     record Page(
@@ -120,7 +121,9 @@ final class StoredWorkflows {
         try {
             state = (WorkflowState<?>) inspector.decodeState(stored.value());
         } catch (Exception unreadable) { // Upcasts and the plan's constructor are user code and may throw anything.
-            return Optional.empty();
+            return inspector
+                    .findUnreadableStatus(stored.value(), unreadable)
+                    .map(stuck -> new StoredWorkflow(id, stuck, false, false, false, false));
         }
         WorkflowStatus status = WorkflowStatuses.statusOf(
                 state,
@@ -128,7 +131,7 @@ final class StoredWorkflows {
         return Optional.of(new StoredWorkflow(
                 id,
                 status,
-                state.progress().phase() == SagaPhase.RUNNING,
+                state.progress().phase() == SagaPhase.RUNNING, true,
                 state.isCompensating(),
                 compensatesSkippedStep(state)));
     }

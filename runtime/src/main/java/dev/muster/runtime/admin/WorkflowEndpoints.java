@@ -215,8 +215,8 @@ final class WorkflowEndpoints {
         EntityType<?> type = requireWorkflowType(request);
         String id = QueryParameters.requireString(request, "id");
         WorkflowFilter filter = WorkflowFilter.of(request);
-        Optional<StoredWorkflow> workflow = stored(type).find(id);
-        Optional<WorkflowStatus> stored = workflow.map(StoredWorkflow::status);
+        Optional<StoredWorkflow> found = stored(type).find(id);
+        Optional<WorkflowStatus> stored = found.map(StoredWorkflow::status);
         if (stored.isEmpty()) {
             return new ChangeResult(
                     type.name(), id, AdminViews.lowerCaseName(Outcome.UNMATCHED), "", "", "nothing is stored for it");
@@ -224,7 +224,11 @@ final class WorkflowEndpoints {
         if (!filter.matches(stored.get())) {
             return toResult(type, id, Outcome.UNMATCHED, stored.get(), "it is in another phase or at another step");
         }
-        Optional<String> excluded = workflow.map(exclusion::findReason);
+        if (!found.get().isReadable()) {
+            return toResult(
+                    type, id, Outcome.REFUSED, stored.get(), stored.get().reason());
+}
+        Optional<String> excluded = found.map(exclusion::findReason);
         if (excluded.isPresent()) {
             return toResult(type, id, Outcome.UNMATCHED, stored.get(), excluded.get());
         }

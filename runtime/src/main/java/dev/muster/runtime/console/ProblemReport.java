@@ -101,6 +101,9 @@ record ProblemReport(int total, List<Problem> problems, List<String> missing) im
     }
 
     private static String describeOverdueItem(JsonNode row) {
+        if (text(row, "kind").equals("entity")) {
+            return "cannot start · " + formatCount(row.path("attempts").asInt(), "attempt");
+        }
         String target = row.hasNonNull("receiverType")
                 ? " to " + text(row, "receiverType") + " [" + text(row, "receiverId") + "]"
                 : " [" + text(row, "key") + "]";

@@ -90,8 +90,9 @@ public final class OverdueMessages {
 
     private static Row toRow(OverdueItem item, long nowMillis) {
         EntityName receiver = item.receiver();
+        String kind = receiver == null ? "reminder" : "message";
         return new Row(
-                receiver == null ? "reminder" : "message",
+                item.isStart() ? "entity" : kind,
                 item.entity().type(),
                 item.entity().id(),
                 item.key(),

@@ -2,6 +2,7 @@ package dev.muster.sharding.bridge;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireCodec;
@@ -11,6 +12,7 @@ import dev.muster.sharding.storage.StateRebuilder;
 import dev.muster.sharding.storage.StoredEvent;
 import dev.muster.sharding.storage.StoredState;
 import dev.muster.sharding.storage.TypeStorage;
+import dev.muster.sharding.storage.UnreadableData;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -120,6 +122,12 @@ public final class StoredEntityInspector {
         return protocol.decodeState(((StoredState) stored).state());
     }
 
+    /** Returns the status of an unfinished workflow for which {@link #decodeState} has failed. */
+    public Optional<WorkflowStatus> findUnreadableStatus(Object stored, Throwable failure) {
+        return Optional.ofNullable(
+                UnreadableData.ofState(protocol, stored, failure).workflowStatus());
+    }
+
     /**
      * Rebuilds the state that an event-sourced entity would recover.
      *
@@ -135,8 +143,9 @@ public final class StoredEntityInspector {
                 eventSource::replay);
         Object state = result.state();
         try {
-            JsonNode json =
-                    state == null ? null : toJson(protocol.encodeState(state)).json();
+            JsonNode json = state == null
+                    ? null
+                    : toJson(protocol.encodeStateForDisplay(state)).json();
             return new RebuiltState(json, result.sequenceNr(), result.fault(), result.isEmpty());
         } catch (UnserializableMessage tooLarge) {
             return new RebuiltState(null, result.sequenceNr(), tooLarge.getMessage(), false);

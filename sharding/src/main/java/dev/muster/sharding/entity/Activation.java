@@ -750,6 +750,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     }
 
     private @Nullable Throwable onRecovered() {
+        shard.unreadableEntities().onRecovered(id);
         MessageRelay relay = requireInstance().relayIfPresent();
         if (relay == null) {
             shard.deliveryProgress().remove(id);
@@ -813,6 +814,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
      * next request.
      */
     private Throwable onStartFailed(Throwable cause) {
+        shard.unreadableEntities().onStartFailed(id, storage.unreadableData());
         entities.typeContext().environment().onEntityFailed(cause, ReplyTo.IGNORE);
         isProbing &= !hasQueuedInputRequiringActivation();
         if (isOnFailureStreak || cause instanceof NotOwner) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;
 
@@ -46,8 +47,9 @@ public final class OverdueWork implements Extension {
     /** Returns this node's overdue items, oldest first. This reads only memory, and activates no entity. */
     public List<OverdueItem> list(Duration minAge, long nowMillis) {
         return shards.stream()
-                .flatMap(shard -> shard.deliveryProgress().failedAttempts().stream())
-                .filter(item -> Math.max(0, nowMillis - item.sinceMillis()) >= minAge.toMillis())
+                .flatMap(shard -> Stream.concat(
+                        shard.deliveryProgress().failedAttempts().stream(), shard.unreadableEntities().stream()))
+                .filter(item -> item.isStart() || Math.max(0, nowMillis - item.sinceMillis()) >= minAge.toMillis())
                 .sorted(Comparator.comparingLong(OverdueItem::sinceMillis))
                 .toList();
     }
@@ -62,13 +64,31 @@ public final class OverdueWork implements Extension {
     public Optional<RepairCommand> submit(
             EntityName entity, String key, RepairCommand.Action action, boolean isWorkflow) {
         for (ShardHost shard : shards) {
-            OverdueItem item = shard.deliveryProgress().failedAttempts().find(entity.id(), key);
+            OverdueItem item = key.equals(OverdueItem.START_KEY)
+                    ? shard.unreadableEntities().find(entity.id())
+                    : shard.deliveryProgress().failedAttempts().find(entity.id(), key);
             if (item != null && item.entity().equals(entity)) {
                 RepairCommand command = new RepairCommand(item, action, isWorkflow);
-                shard.submitRepair(command);
+                if (item.isStart()) {
+                    repairStart(shard, command);
+                } else {
+                    shard.submitRepair(command);
+                }
                 return Optional.of(command);
             }
         }
         return Optional.empty();
+    }
+
+    /** The entity cannot carry out this command itself, because it has no instance. */
+    private static void repairStart(ShardHost shard, RepairCommand command) {
+        if (command.action() != RepairCommand.Action.RETRY) {
+            command.refuse("stored data cannot be discarded; deploy a release that can read it");
+            return;
+        }
+        String entityId = command.item().entity().id();
+        shard.entities().restartTracker().reset(entityId);
+        shard.wake(entityId);
+        command.onRetried("it leaves the list once it has recovered");
     }
 }

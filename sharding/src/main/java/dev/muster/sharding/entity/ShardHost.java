@@ -23,6 +23,7 @@ public final class ShardHost {
     private final LocalEntities entities;
     private final DeliveryProgress deliveryProgress;
     private final RecentOutcomes recentOutcomes;
+    private final UnreadableEntities unreadableEntities;
     private final long epoch;
     private final ActorRef ownerActor;
     private final ConcurrentHashMap<String, Activation> activations = new ConcurrentHashMap<>();
@@ -41,6 +42,7 @@ public final class ShardHost {
         this.entities = entities;
         this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
         this.recentOutcomes = new RecentOutcomes(entities);
+        this.unreadableEntities = new UnreadableEntities(entities.typeContext());
         this.epoch = epoch;
         this.ownerActor = ownerActor;
     }
@@ -68,6 +70,10 @@ public final class ShardHost {
 
     RecentOutcomes recentOutcomes() {
         return recentOutcomes;
+    }
+
+    UnreadableEntities unreadableEntities() {
+        return unreadableEntities;
     }
 
     DeliveryProgress deliveryProgress() {

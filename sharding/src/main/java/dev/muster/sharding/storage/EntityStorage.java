@@ -91,6 +91,11 @@ public interface EntityStorage {
         return 0;
     }
 
+    /** Returns why the recovery has failed if the stored data is the cause, and otherwise null. */
+    default @Nullable UnreadableData unreadableData() {
+        return null;
+    }
+
     /** Returns the name of the store, for log and error messages. */
     default String displayName() {
         return "nothing";

@@ -30,6 +30,10 @@ import org.slf4j.Logger;
  * schema and no events are missing. Otherwise a failed load fails the recovery, because that snapshot may be the only
  * copy of deleted events.
  *
+ * <p>An event or a snapshot that Muster did not write fails the recovery, before anything is written or deleted. The
+ * exception is one that the entity's own entries follow: an earlier version of Muster has skipped it, and the writes
+ * that it has acknowledged since must stay readable.
+ *
  * <p>Not thread safe; see {@link EventStorage}.
  */
 final class EventRecovery {
@@ -67,6 +71,15 @@ final class EventRecovery {
      */
     private long previousGenerationEnd;
 
+    /** The newest event or snapshot that Muster did not write, or null if none was found. */
+    private @Nullable ForeignItem foreignItem;
+
+    private record ForeignItem(String kind, long sequenceNr, Object value) {
+        UnserializableMessage toFailure() {
+            return UnreadableData.foreignDataFailure(kind + " " + sequenceNr, value);
+        }
+    }
+
     EventRecovery(EventStorage storage, EntityStorage.Instance instance) {
         this.storage = storage;
         this.type = storage.type();
@@ -78,6 +91,7 @@ final class EventRecovery {
     void start() {
         runContained(() -> {
             cancelReplay();
+            foreignItem = null;
             List<String> snapshotIds = storage.snapshots().snapshotIds();
             storage.whenComplete(
                     storage.openNewSession().loadSnapshots(snapshotIds.get(0), snapshotIds.get(1)),
@@ -138,6 +152,9 @@ final class EventRecovery {
                     fail(unloadable.cause());
                     break;
                 }
+                if (!(snapshot.snapshot() instanceof StoredState)) {
+                    recordForeignItem("snapshot", snapshot.metadata().sequenceNr(), snapshot.snapshot());
+                }
                 SnapshotSlot slot = snapshot.metadata().persistenceId().equals(snapshotIds.get(0))
                         ? SnapshotSlot.FIRST
                         : SnapshotSlot.SECOND;
@@ -185,9 +202,12 @@ final class EventRecovery {
 
     private void applyPortion(ReplayBuffer buffer) {
         for (PersistentRepr entry : buffer.takePortion()) {
-            if (buffer == replay
-                    && entry.payload() instanceof Envelope stored
-                    && tryContinueAfter(entry.sequenceNr() - 1)) {
+            if (buffer != replay) {
+                break;
+            }
+            if (!(entry.payload() instanceof Envelope stored)) {
+                recordForeignItem("event", entry.sequenceNr(), entry.payload());
+            } else if (tryContinueAfter(entry.sequenceNr() - 1)) {
                 apply(stored, entry.sequenceNr());
             }
         }
@@ -207,7 +227,11 @@ final class EventRecovery {
             } else if (stored instanceof StoredDeliveryState deliveryState) {
                 instance.restoreDeliveryState(deliveryState.part());
             }
+        } catch (Exception thrown) { // Kotlin code throws checked exceptions undeclared.
+            storage.markUnreadable(thrown);
+            throw thrown;
         } catch (Error thrown) {
+            storage.markUnreadable(thrown);
             throw new IllegalStateException("replaying event " + sequenceNr + " failed: " + thrown, thrown);
         }
         replayedTo = sequenceNr;
@@ -220,9 +244,30 @@ final class EventRecovery {
                         0);
     }
 
+    private void recordForeignItem(String kind, long sequenceNr, Object value) {
+        if (foreignItem == null || sequenceNr > foreignItem.sequenceNr()) {
+            foreignItem = new ForeignItem(kind, sequenceNr, value);
+        }
+    }
+
+    /** Fails the recovery, and returns true, if the newest stored item is not the entity's own. */
+    private boolean failOnForeignItem() {
+        if (foreignItem == null || foreignItem.sequenceNr() < replayedTo) {
+            return false;
+        }
+        failAsUnreadable(foreignItem.toFailure());
+        return true;
+    }
+
     private void complete(long highestSequenceNr) {
         long lastSequenceNr = Math.max(highestSequenceNr, replayedTo);
-        if (tryContinueAfter(lastSequenceNr)) {
+        if (tryContinueAfter(lastSequenceNr) && !failOnForeignItem()) {
+            if (foreignItem != null) {
+                LOG.warn(
+                        "[{}] ignores the data up to number {}, which other code stored under its persistence id",
+                        storage.entity().label(),
+                        foreignItem.sequenceNr());
+            }
             storage.onRecovered(lastSequenceNr);
             if (previousGenerationEnd > 0 && (plan.startSnapshot() != null || plan.unusedSnapshotsUpTo() > 0)) {
                 storage.snapshots().deleteErasedGeneration(previousGenerationEnd);
@@ -255,6 +300,11 @@ final class EventRecovery {
         } catch (Throwable thrown) {
             fail(thrown);
         }
+    }
+
+    private void failAsUnreadable(UnserializableMessage cause) {
+        storage.markUnreadable(cause);
+        fail(cause);
     }
 
     private void fail(Throwable cause) {
@@ -292,7 +342,10 @@ final class EventRecovery {
         if (plan.unusedSnapshotsUpTo() <= replayedTo) {
             return false;
         }
-        fail(new UnserializableMessage("events from number " + (replayedTo + 1)
+        if (failOnForeignItem()) {
+            return true;
+        }
+        failAsUnreadable(new UnserializableMessage("events from number " + (replayedTo + 1)
                 + " on are deleted, and the snapshot that contains them has another state schema or "
                 + "another applyVersion; give the state the next @Wire(version = ...), and convert the "
                 + "previous version with upcastState(...)"));

@@ -44,6 +44,8 @@ final class EventStorage implements EntityStorage {
     /** Undoes {@code apply} for the write that is being prepared. Null unless that write may still be discarded. */
     private @Nullable Consumer<EntityBehavior> undoApply;
 
+    private @Nullable UnreadableData unreadableData;
+
     EventStorage(Client entity, TypeStorage type, EntityJournals journals) {
         this.entity = entity;
         this.type = type;
@@ -58,6 +60,15 @@ final class EventStorage implements EntityStorage {
     @Override
     public long lastSequenceNr() {
         return lastSequenceNr;
+    }
+
+    @Override
+    public @Nullable UnreadableData unreadableData() {
+        return unreadableData;
+    }
+
+    void markUnreadable(Throwable cause) {
+        unreadableData = UnreadableData.of(cause);
     }
 
     @Override

@@ -129,7 +129,8 @@ public final class StateRebuilder {
             hasMissingEvents = true;
             if (plan.unusedSnapshotsUpTo() > replayedTo) {
                 failure = "events from number " + (replayedTo + 1)
-                        + " on are deleted, and the snapshot that contains them has another state schema";
+                        + " on are deleted, and the snapshot that contains them has another state schema"
+                        + " or was not written by Muster";
             }
         }
         replayedTo = sequenceNr;

@@ -1,6 +1,5 @@
 package dev.muster.sharding.storage;
 
-import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.PreservedComponents;
 import dev.muster.sharding.delivery.DeliveryRecord;
@@ -34,6 +33,9 @@ final class StateStorage implements EntityStorage {
     private final String persistenceId;
     private final Supplier<EntityJournals> journals;
     private long revision;
+
+    private @Nullable UnreadableData unreadableData;
+
     /** The state of the last write or of the recovery. */
     private @Nullable Object lastState;
     /** Null if no state is stored, or if its type is immutable. */
@@ -64,6 +66,11 @@ final class StateStorage implements EntityStorage {
     @Override
     public String displayName() {
         return "the state store";
+    }
+
+    @Override
+    public @Nullable UnreadableData unreadableData() {
+        return unreadableData;
     }
 
     @Override
@@ -179,10 +186,18 @@ final class StateStorage implements EntityStorage {
     }
 
     private void restore(Instance instance, Object value) {
-        if (!(value instanceof StoredState stored)) {
-            throw new UnserializableMessage(
-                    "the stored state of " + entity.label() + " has the unexpected type " + value.getClass());
+        try {
+            if (!(value instanceof StoredState stored)) {
+                throw UnreadableData.foreignDataFailure("the stored state of " + entity.label(), value);
+            }
+            decodeInto(instance, stored);
+        } catch (Throwable thrown) { // Constructors and upcasts are user code.
+            unreadableData = UnreadableData.ofState(type.protocol(), value, thrown);
+            throw thrown;
         }
+    }
+
+    private void decodeInto(Instance instance, StoredState stored) {
         keptComponents = type.rollout().isInProgress()
                 ? type.protocol().extractPreservedComponents(stored.state())
                 : PreservedComponents.NONE;

@@ -56,7 +56,7 @@ final class MessagesCommand extends Subcommand {
         return row.hasNonNull("receiverType")
                 ? row.path("receiverType").asText() + " ["
                         + row.path("receiverId").asText() + "]"
-                : "(reminder)";
+                : "(" + row.path("kind").asText() + ")";
     }
 
     /** A command that changes one row of the list. */

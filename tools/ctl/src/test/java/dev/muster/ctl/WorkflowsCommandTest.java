@@ -246,9 +246,10 @@ class WorkflowsCommandTest {
     }
 
     @Test
-    void a_workflow_that_cannot_be_decoded_makes_a_listing_incomplete() {
+    void a_finished_workflow_that_cannot_be_decoded_makes_a_listing_incomplete() {
         node.entity(Sleeper.class, "fragile").await(Sleeper.start(new Sleeper.Nap(true)));
         node.entity(Sleeper.class, "fragile").await(Sleeper.skip("first"));
+        node.entity(Sleeper.class, "fragile").await(Sleeper.skip("second"));
         isPlanRejected = true;
         try {
             assertThat(run("Sleeper --phase stuck", 5).err()).contains("left out Sleeper [fragile]");
