@@ -39,7 +39,8 @@ final class StoredWorkflows {
     record StoredWorkflow(
             String id,
             WorkflowStatus status,
-            boolean isAdvancing, boolean isReadable,
+            boolean isAdvancing,
+            boolean isReadable,
             boolean isCompensating,
             boolean compensatesSkippedStep) {}
 
@@ -131,7 +132,8 @@ final class StoredWorkflows {
         return Optional.of(new StoredWorkflow(
                 id,
                 status,
-                state.progress().phase() == SagaPhase.RUNNING, true,
+                state.progress().phase() == SagaPhase.RUNNING,
+                true,
                 state.isCompensating(),
                 compensatesSkippedStep(state)));
     }

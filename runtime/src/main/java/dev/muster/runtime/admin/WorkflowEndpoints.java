@@ -227,7 +227,7 @@ final class WorkflowEndpoints {
         if (!found.get().isReadable()) {
             return toResult(
                     type, id, Outcome.REFUSED, stored.get(), stored.get().reason());
-}
+        }
         Optional<String> excluded = found.map(exclusion::findReason);
         if (excluded.isPresent()) {
             return toResult(type, id, Outcome.UNMATCHED, stored.get(), excluded.get());

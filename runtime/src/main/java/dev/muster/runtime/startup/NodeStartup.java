@@ -1,6 +1,5 @@
 package dev.muster.runtime.startup;
 
-import org.apache.pekko.actor.setup.Setup;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Level;

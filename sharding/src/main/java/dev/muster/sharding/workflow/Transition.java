@@ -157,6 +157,10 @@ final class Transition<P> {
      * that fails. The results of compensations are ignored.
      */
     KeepResult<P> keep(StepRun<P> run, @Nullable Object result) {
+        return keep(run, result, true);
+    }
+
+    private KeepResult<P> keep(StepRun<P> run, @Nullable Object result, boolean isFromOutside) {
         if (run.progress().phase() != SagaPhase.RUNNING) {
             return new KeepResult<>(plan(), null, false);
         }
@@ -172,7 +176,7 @@ final class Transition<P> {
             boolean fits = tryPinning(newPlan, pinForOtherCalls(run, oldPlan, true))
                     || tryPinning(newPlan, pinForOtherCalls(run, oldPlan, false));
             if (fits) {
-                standingBranches.onPlanChanged(main.progress().step(), plan(), newPlan, result != null);
+                standingBranches.onPlanChanged(main.progress().step(), plan(), newPlan, isFromOutside);
             }
             return fits;
         });
@@ -266,7 +270,7 @@ final class Transition<P> {
 
     /** Completes a step that did nothing or has paused, unless its {@code keep} function fails. */
     void completeWithoutResult(StepRun<P> run) {
-        String failure = keep(run, null).failure();
+        String failure = keep(run, null, false).failure();
         if (failure == null) {
             if (run instanceof BranchRun<P> branch
                     && run.progress().phase() == SagaPhase.RUNNING

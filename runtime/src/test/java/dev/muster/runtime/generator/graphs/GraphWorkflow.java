@@ -127,13 +127,7 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
             case CHOICE, LOOP_END -> choose(step.name, plan -> decide(plan, step), step.targets.toArray(String[]::new));
             case COUNTER ->
                 step(step.name, plan -> plan.pass() < step.passLimit ? nothing() : refuse("too many passes"))
-                        .keep((plan, none) -> new Plan(
-                                plan.run(),
-                                plan.level(),
-                                plan.pass() + 1,
-                                plan.round() + (step.beginsRound ? 1 : 0),
-                                plan.trail(),
-                                plan.lines()));
+                        .keep((plan, none) -> countPass(plan, step));
         }
     }
 
@@ -221,6 +215,12 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
     private boolean checkBranch(Step step, String subject) {
         ledger.throwIfPlanned(step, "when " + subject);
         return ledger.holdsCondition(subject);
+    }
+
+    private Plan countPass(Plan plan, Step counter) {
+        int round = plan.round() + (counter.beginsRound ? 1 : 0);
+        ledger.runOf(plan).roundsByPass.put(plan.pass() + 1, round);
+        return new Plan(plan.run(), plan.level(), plan.pass() + 1, round, plan.trail(), plan.lines());
     }
 
     private String decide(Plan plan, Step step) {

@@ -244,22 +244,23 @@ final class OutcomeChecker {
         }
         // An undo gives up on a result that keep fails on, and completes the workflow if that was its last step.
         boolean isKept = !task.keepsResult() || kept.containsKey(id) || run.isUndoRequested;
-        return operation != null
-                && ((isKept && (operation.isInEffect() || !task.kind().hasOutsideEffect()))
-                        || standsFromEarlierTry(operation));
+        return (operation != null
+                        && isKept
+                        && (operation.isInEffect() || !task.kind().hasOutsideEffect()))
+                || run.operations.stream()
+                        .anyMatch(earlier -> earlier.id.equals(Operation.idOf(run.name, step, task, item, earlier.pass))
+                                && standsUntil(earlier, pass));
     }
 
-    private boolean standsFromEarlierTry(Operation operation) {
+    private boolean standsUntil(Operation operation, int pass) {
         boolean isOncePerRound = releases().stream().allMatch(release -> {
             Step step = run.graph.find(release, operation.step.name);
             return step == null || run.graph.canSucceedTwice(release, step);
         });
         boolean stands = operation.task.kind() != Kind.CHILD
-                && run.operations.stream()
-                        .anyMatch(other -> other.path().equals(operation.path())
-                                && other.pass < operation.pass
-                                && (other.round == operation.round || !isOncePerRound)
-                                && other.isInEffect());
+                && operation.isInEffect()
+                && operation.pass < pass
+                && (!isOncePerRound || run.roundsByPass.get(pass) == operation.round);
         ledger.countIf(stands, GraphPath.EFFECT_STOOD_THROUGH_RETRY);
         return stands;
     }

@@ -9,8 +9,10 @@ import dev.muster.sharding.saga.WorkflowState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** One run of a generated workflow, as of its latest commit. A child is named after the operation that starts it. */
@@ -41,6 +43,8 @@ final class Run {
     boolean isUndoRequested;
     boolean hasFailed;
     int callCount;
+
+    final Map<Integer, Integer> roundsByPass = new HashMap<>();
 
     /**
      * A request of an operator.
