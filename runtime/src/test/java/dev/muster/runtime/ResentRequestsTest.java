@@ -46,6 +46,7 @@ class ResentRequestsTest {
     private static final class Doubles {
         final CompletableFuture<Boolean> bank = new CompletableFuture<>();
         Runnable block = () -> {};
+        Runnable afterReply = () -> {};
         int runs;
         boolean rejectsOnPassivation;
         boolean pipesOnActivation;
@@ -117,7 +118,10 @@ class ResentRequestsTest {
                 case READ -> reply(state());
                 case WRITE -> save(state() + 1).thenReply(count -> count);
                 case THEN_RUN ->
-                    save(state() + 1).thenRun(count -> waiting.replyAll(7)).thenReply(count -> count);
+                    save(state() + 1)
+                            .thenRun(count -> waiting.replyAll(7))
+                            .thenRun(count -> doubles.afterReply.run())
+                            .thenReply(count -> count);
                 case REJECT -> reject("declined");
                 case THROW -> throw new IllegalStateException("broken");
                 case ERASE -> forget().thenReply(count -> count);
@@ -364,6 +368,21 @@ class ResentRequestsTest {
         kit.restart();
 
         assertThatThrownBy(parked::reply).hasMessageContaining("closed");
+    }
+
+    @Test
+    void a_deferred_reply_is_stored_although_the_entity_fails_before_its_write() {
+        doubles.afterReply = () -> {
+            throw new IllegalStateException("broken");
+        };
+        CompletionStage<Integer> reply = park("k");
+
+        till.tell(new Till.Release(Ending.THEN_RUN));
+
+        assertThat(app.await(reply)).isEqualTo(7);
+        app.restart();
+        assertThat(app.await(park("k"))).isEqualTo(7);
+        assertThat(doubles.runs).isOne();
     }
 
     private CompletionStage<Integer> park(String key) {

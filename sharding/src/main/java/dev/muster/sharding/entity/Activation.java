@@ -286,6 +286,10 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         entities.restartTracker().reset(id);
     }
 
+    UnstoredReplies unstoredReplies() {
+        return shard.unstoredReplies();
+    }
+
     DeliveryProgress deliveryProgress() {
         return shard.deliveryProgress();
     }
@@ -935,6 +939,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         LifecycleCommand command = pendingPassivation;
         deactivate();
         shard.deliveryProgress().remove(id);
+        shard.unstoredReplies().onErased(id);
         restartIfRequestsWait(command);
     }
 

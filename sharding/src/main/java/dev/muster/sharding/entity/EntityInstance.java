@@ -141,6 +141,13 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         return parked;
     }
 
+    ParkedRequests getOrCreateParked() {
+        if (parked == null) {
+            parked = new ParkedRequests(activation, behavior, entities.typeContext());
+        }
+        return parked;
+    }
+
     @Override
     public Object newInitialState() {
         return entities.typeContext().createBehavior(activation.entityId()).state();
@@ -412,10 +419,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
                 }
                 deferredReplies.add(output.replies(), delivery, requestTypeOf(delivery));
             } else {
-                if (parked == null) {
-                    parked = new ParkedRequests(activation, behavior, entities.typeContext());
-                }
-                parked.add(id, output.replies(), delivery, requestTypeOf(delivery));
+                getOrCreateParked().add(id, output.replies(), delivery, requestTypeOf(delivery));
             }
         }
         finishCurrentInput();

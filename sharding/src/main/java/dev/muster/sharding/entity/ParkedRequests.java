@@ -64,16 +64,32 @@ final class ParkedRequests {
     }
 
     void add(KeyedRequestId id, DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
-        Parked replaced = bySource.get(id.source());
+        queue.addKeyed(register(new Parked(id, queue, delivery.key(), requestType), delivery));
+    }
+
+    /** Parks a request with the reply that an earlier instance gave, so that the next write stores it. */
+    void resume(UnstoredReplies.Entry unstored, RequestDelivery delivery, Object request) {
+        Parked parked = new Parked(unstored.id(), new DeferredReplyQueue(), unstored.key(), unstored.requestType());
+        EncodedReply refusal = parked.checkReuse(delivery, request);
+        if (refusal == null) {
+            register(parked, delivery).setReply(null, unstored.reply());
+            parked.release();
+        } else {
+            activation.unstoredReplies().add(unstored);
+            delivery.replyTo().replyEncoded(refusal);
+        }
+    }
+
+    private Parked register(Parked parked, RequestDelivery delivery) {
+        Parked replaced = bySource.get(parked.id.source());
         if (replaced != null) {
             replaced.returnForRetry("has received a later message");
         } else if (bySource.size() >= DeferredReplyQueue.MAX_KEYED) {
             bySource.values().iterator().next().failOverloaded();
         }
-        Parked parked = new Parked(id, queue, delivery, requestType);
-        bySource.put(id.source(), parked);
+        bySource.put(parked.id.source(), parked);
         parked.join(delivery);
-        queue.addKeyed(parked);
+        return parked;
     }
 
     /** Returns true if a request has joined a parked one or has been refused, and false if it is not a copy. */
@@ -90,10 +106,7 @@ final class ParkedRequests {
 
         EncodedReply refusal = id.number() < parked.id.number()
                 ? EncodedReply.failure(ReplyStatus.FORGOTTEN, ReplyStatus.HANDLED)
-                : parked.key instanceof IdempotencyKey first
-                        ? KeyRefusal.checkReuse(
-                                typeContext.protocol(), first, WireNames.nameOf(parked.requestType), delivery, request)
-                        : null;
+                : parked.checkReuse(delivery, request);
         if (refusal == null) {
             parked.join(delivery);
         } else {
@@ -174,6 +187,10 @@ final class ParkedRequests {
 
     /** Returns all requests to their senders for a retry, because the instance is stopping. */
     void close() {
+        answered.stream()
+                .filter(parked -> parked.isReleased)
+                .map(given -> new UnstoredReplies.Entry(given.id, given.key, given.requestType, given.encodeReply()))
+                .forEach(activation.unstoredReplies()::add);
         List.copyOf(bySource.values()).forEach(parked -> parked.returnForRetry("was stopped before it replied"));
     }
 
@@ -196,11 +213,19 @@ final class ParkedRequests {
         /** Whether the sender has discarded this message. Its reply must not replace a later one in the inbox. */
         private boolean isSuperseded;
 
-        Parked(KeyedRequestId id, DeferredReplyQueue queue, RequestDelivery first, Class<?> requestType) {
+        Parked(KeyedRequestId id, DeferredReplyQueue queue, @Nullable DeliveryKey key, Class<?> requestType) {
             this.id = id;
-            this.key = first.key();
+            this.key = key;
             this.queue = queue;
             this.requestType = requestType;
+        }
+
+        @Nullable
+        EncodedReply checkReuse(RequestDelivery delivery, Object request) {
+            return key instanceof IdempotencyKey first
+                    ? KeyRefusal.checkReuse(
+                            typeContext.protocol(), first, WireNames.nameOf(requestType), delivery, request)
+                    : null;
         }
 
         void join(RequestDelivery delivery) {
@@ -242,10 +267,10 @@ final class ParkedRequests {
             }
         }
 
-        private void setReply(@Nullable Object reply, @Nullable EncodedReply rejection) {
+        private void setReply(@Nullable Object reply, @Nullable EncodedReply encoded) {
             if (!copies.isEmpty()) {
                 value = reply;
-                encodedReply = rejection;
+                encodedReply = encoded;
                 isRequeued = false;
                 answered.add(this);
             }

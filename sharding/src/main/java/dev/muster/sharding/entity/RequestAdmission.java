@@ -73,6 +73,12 @@ final class RequestAdmission {
                         delivery, request, instance.activation().platform().currentTimeMillis())) {
             return null;
         }
+        UnstoredReplies.Entry unstored = instance.activation().unstoredReplies().take(delivery);
+        if (unstored != null) {
+            tracker.clearCurrentInput();
+            instance.getOrCreateParked().resume(unstored, delivery, request);
+            return null;
+        }
         if (overloadReason != null) { // A copy adds no work, so only a new keyed request is refused.
             tracker.clearCurrentInput();
             rejectOverloaded(delivery, overloadReason);

@@ -23,6 +23,7 @@ public final class ShardHost {
     private final LocalEntities entities;
     private final DeliveryProgress deliveryProgress;
     private final RecentOutcomes recentOutcomes;
+    private final UnstoredReplies unstoredReplies;
     private final UnreadableEntities unreadableEntities;
     private final long epoch;
     private final ActorRef ownerActor;
@@ -42,6 +43,7 @@ public final class ShardHost {
         this.entities = entities;
         this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
         this.recentOutcomes = new RecentOutcomes(entities);
+        this.unstoredReplies = new UnstoredReplies(entities);
         this.unreadableEntities = new UnreadableEntities(entities.typeContext());
         this.epoch = epoch;
         this.ownerActor = ownerActor;
@@ -66,6 +68,10 @@ public final class ShardHost {
 
     LocalEntities entities() {
         return entities;
+    }
+
+    UnstoredReplies unstoredReplies() {
+        return unstoredReplies;
     }
 
     RecentOutcomes recentOutcomes() {
