@@ -49,6 +49,7 @@ class ResentRequestsTest {
         Runnable afterReply = () -> {};
         int runs;
         boolean rejectsOnPassivation;
+        boolean hasHeartbeat;
         boolean pipesOnActivation;
     }
 
@@ -71,6 +72,8 @@ class ResentRequestsTest {
         record End(Ending ending) implements Request<Till, Integer> {}
 
         record Send(Ending ending, boolean parks) implements Request<Till, Void> {}
+
+        record Charge() implements Request<Till, Integer> {}
 
         record Pipe() implements Request<Till, Void> {}
 
@@ -109,6 +112,11 @@ class ResentRequestsTest {
                 pipe(doubles.bank, paid -> new End(Ending.WRITE));
                 return done();
             });
+            on(Charge.class, charge -> {
+                doubles.runs++;
+                pipe(doubles.bank, paid -> new Release(Ending.WRITE));
+                return replyLater(waiting);
+            });
             on(Count.class, count -> reply(count.items().size()));
             onReply(Park.class, (park, reply) -> save(state() + reply).thenDone());
         }
@@ -130,6 +138,9 @@ class ResentRequestsTest {
 
         @Override
         protected void onActivate() {
+            if (doubles.hasHeartbeat) {
+                timers().every("heartbeat", SLOW, new End(Ending.READ));
+            }
             if (doubles.pipesOnActivation) {
                 pipe(doubles.bank, paid -> new End(Ending.WRITE));
             }
@@ -385,8 +396,35 @@ class ResentRequestsTest {
         assertThat(doubles.runs).isOne();
     }
 
+    @Test
+    void a_pipe_result_survives_a_failure_if_on_activate_only_starts_a_heartbeat() {
+        doubles.hasHeartbeat = true;
+        till.await(new Till.Pipe());
+
+        failThenCompletePipes();
+
+        assertThat(app.state(Till.class, "t")).isEqualTo(1);
+    }
+
+    @Test
+    void one_pipe_result_arrives_if_its_parked_request_is_resent() {
+        till.once("k").ask(new Till.Charge());
+        app.advance(Duration.ofSeconds(2));
+
+        failThenCompletePipes();
+
+        assertThat(app.state(Till.class, "t")).isEqualTo(1);
+    }
+
     private CompletionStage<Integer> park(String key) {
         return till.once(key).ask(new Till.Park());
+    }
+
+    private void failThenCompletePipes() {
+        till.tell(new Till.End(Ending.THROW));
+        till.await(new Till.End(Ending.READ));
+        doubles.bank.complete(true);
+        app.advance(SLOW);
     }
 
     private void blockHandlers() {

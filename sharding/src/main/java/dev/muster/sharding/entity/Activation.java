@@ -563,6 +563,10 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         pipeEpoch++; // An erasure that fails counts too, because it may have committed.
     }
 
+    void advancePipeEpoch() {
+        pipeEpoch++;
+    }
+
     int pipeEpoch() {
         return pipeEpoch;
     }
@@ -794,7 +798,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         isProbing = false;
         Throwable failure = requireInstance().runLifecycleCallback(behavior -> {
             List<BehaviorOutput> started = behavior.activate();
-            pipeEpoch += started.isEmpty() ? 0 : 1;
+            requireInstance().onActivated(started);
             return started;
         });
         if (failure != null) {

@@ -83,6 +83,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     /** Whether the outputs that are being performed end with a deferred reply. */
     private boolean isDeferringReply;
 
+    /** Whether the next pipe may come from a repeating timer that restarts the work of an earlier instance. */
+    private boolean mayRestartPipes;
+
     EntityInstance(Activation activation, LocalEntities entities, EntityStorage storage) {
         this.entities = entities;
         this.activation = activation;
@@ -482,14 +485,27 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     @Override
     public void onPipe(BehaviorOutput.Pipe output) {
-        new NodePipeSink(
-                        this,
-                        activation,
-                        entities,
-                        activation.pipeEpoch(),
-                        isDeferringReply && !currentReplyTo().isOneWay(),
-                        observation.beginPipe())
+        if (mayRestartPipes) {
+            mayRestartPipes = false;
+            activation.advancePipeEpoch();
+        }
+        boolean servesParked = isDeferringReply && !currentReplyTo().isOneWay();
+        new NodePipeSink(this, activation, entities, activation.pipeEpoch(), servesParked, observation.beginPipe())
                 .start(output);
+    }
+
+    /**
+     * Makes earlier pipes obsolete if the outputs of {@code onActivate} may restart their work. The handler of a
+     * repeating timer has to check the state each time, so earlier results remain valid until a new pipe starts.
+     */
+    void onActivated(List<BehaviorOutput> started) {
+        for (BehaviorOutput output : started) {
+            if (output instanceof BehaviorOutput.Repeat) {
+                mayRestartPipes = true;
+            } else {
+                activation.advancePipeEpoch();
+            }
+        }
     }
 
     @Override
