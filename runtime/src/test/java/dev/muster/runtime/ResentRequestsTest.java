@@ -75,11 +75,15 @@ class ResentRequestsTest {
 
         record Charge() implements Request<Till, Integer> {}
 
+        record Notify(int messages, boolean replacesWaiting) implements Request<Till, Void> {}
+
+        record AwaitCount(int count) implements Request<Till, Integer> {}
+
         record Pipe() implements Request<Till, Void> {}
 
         record Count(List<String> items) implements Request<Till, Integer> {}
 
-        private final Waiting<Integer> waiting = new Waiting<>();
+        private Waiting<Integer> waiting = new Waiting<>();
         private final Doubles doubles;
 
         Till(Doubles doubles) {
@@ -116,6 +120,18 @@ class ResentRequestsTest {
                 doubles.runs++;
                 pipe(doubles.bank, paid -> new Release(Ending.WRITE));
                 return replyLater(waiting);
+            });
+            on(AwaitCount.class, await -> state() >= await.count() ? reply(state()) : replyLater(waiting));
+            on(Notify.class, notify -> {
+                if (notify.replacesWaiting()) {
+                    waiting.replyAll(state() + 1);
+                    waiting = new Waiting<>();
+                }
+                var write = save(state() + 1);
+                for (int sent = 0; sent < notify.messages(); sent++) {
+                    write = write.thenSend(entity(Till.class, "receiver"), new End(Ending.READ));
+                }
+                return write.thenDone();
             });
             on(Count.class, count -> reply(count.items().size()));
             onReply(Park.class, (park, reply) -> save(state() + reply).thenDone());
@@ -414,6 +430,16 @@ class ResentRequestsTest {
         failThenCompletePipes();
 
         assertThat(app.state(Till.class, "t")).isEqualTo(1);
+    }
+
+    @Test
+    void a_request_is_handled_anew_if_a_postponed_handler_has_dropped_its_waiting() {
+        CompletionStage<Integer> reply = till.once("k").ask(new Till.AwaitCount(2));
+        till.tell(new Till.Notify(1000, false));
+
+        till.tell(new Till.Notify(1, true));
+
+        assertThat(app.await(reply)).isEqualTo(2);
     }
 
     private CompletionStage<Integer> park(String key) {

@@ -562,6 +562,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
                 : currentInput instanceof Reminder
                         || currentInput instanceof MessageRelay.SendOutcome
                         || currentInput instanceof RepairCommand;
+        if (parked != null) {
+            parked.onHandlerReturned(currentInput);
+        }
         performOutputs(outputs);
     }
 
@@ -637,7 +640,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
             deferredReplies.returnUnsentReplies();
         }
         if (parked != null) {
-            parked.onEffectsDiscarded();
+            parked.onEffectsDiscarded(currentInput);
         }
         try {
             storage.restoreCommittedState(this);

@@ -51,6 +51,9 @@ final class ParkedRequests {
     /** The requests that have a reply which has not been sent. */
     private final Set<Parked> answered = new LinkedHashSet<>();
 
+    /** The requests whose reply was taken back, each with the identity of the postponed input that had given it. */
+    private final Map<Parked, @Nullable Object> requeued = new LinkedHashMap<>();
+
     private final List<Parked> inWrite = new ArrayList<>();
     private long lastCopyNanos;
 
@@ -112,7 +115,7 @@ final class ParkedRequests {
         } else {
             delivery.replyTo().replyEncoded(refusal);
         }
-        if (parked.isRequeued && isLongAgo(parked.requeuedNanos)) {
+        if (requeued.containsKey(parked) && (parked.hasHandlerRunAgain || isLongAgo(parked.requeuedNanos))) {
             // The postponed handler has not replied again. It may have dropped its reference to the queue.
             parked.returnForRetry("has discarded the write that its reply depended on");
         }
@@ -180,9 +183,30 @@ final class ParkedRequests {
     }
 
     /** Takes back the replies of a handler whose effects were discarded. The requests wait for its next run. */
-    void onEffectsDiscarded() {
+    void onEffectsDiscarded(@Nullable Object input) {
         inWrite.clear();
-        answered.stream().filter(parked -> !parked.isReleased).toList().forEach(Parked::requeue);
+        answered.stream().filter(parked -> !parked.isReleased).toList().forEach(parked -> parked.requeue(input));
+        setHandlerRunAgain(input, false);
+    }
+
+    /** Is called after each handler, before its outputs are performed or discarded. */
+    void onHandlerReturned(@Nullable Object input) {
+        setHandlerRunAgain(input, true);
+    }
+
+    private void setHandlerRunAgain(@Nullable Object input, boolean hasRunAgain) {
+        Object identity = requeued.isEmpty() ? null : identityOf(input);
+        requeued.forEach((parked, postponed) -> {
+            if (identity != null && identity.equals(postponed)) {
+                parked.hasHandlerRunAgain = hasRunAgain;
+            }
+        });
+    }
+
+    private static @Nullable Object identityOf(@Nullable Object input) {
+        return input instanceof RequestDelivery delivery && delivery.key() != null
+                ? KeyedRequestId.of(delivery)
+                : input;
     }
 
     /** Returns all requests to their senders for a retry, because the instance is stopping. */
@@ -207,7 +231,7 @@ final class ParkedRequests {
         private @Nullable EncodedReply encodedReply;
         private boolean isReleased;
         private boolean isStored;
-        private boolean isRequeued;
+        private boolean hasHandlerRunAgain;
         private long requeuedNanos;
 
         /** Whether the sender has discarded this message. Its reply must not replace a later one in the inbox. */
@@ -271,7 +295,7 @@ final class ParkedRequests {
             if (!copies.isEmpty()) {
                 value = reply;
                 encodedReply = encoded;
-                isRequeued = false;
+                requeued.remove(this);
                 answered.add(this);
             }
         }
@@ -286,9 +310,10 @@ final class ParkedRequests {
             }
         }
 
-        void requeue() {
+        void requeue(@Nullable Object input) {
             answered.remove(this);
-            isRequeued = true;
+            requeued.put(this, identityOf(input));
+            hasHandlerRunAgain = false;
             requeuedNanos = activation.platform().nanoTime();
             queue.addKeyed(this);
         }
@@ -334,6 +359,7 @@ final class ParkedRequests {
         private List<RequestDelivery> end() {
             bySource.remove(id.source(), this);
             answered.remove(this);
+            requeued.remove(this);
             queue.removeKeyed(this);
             List<RequestDelivery> waiting = List.copyOf(copies);
             copies.clear();
