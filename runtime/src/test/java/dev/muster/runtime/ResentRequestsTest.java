@@ -178,6 +178,22 @@ class ResentRequestsTest {
         }
     }
 
+    static final class NextRelease {
+        static final class Bid extends Workflow<NextRelease.Bid, NextRelease.Bid.Plan> {
+            record Plan(long cents, int lots) {
+                Plan {
+                    lots = Math.max(1, lots);
+                }
+            }
+
+            Bid() {
+                step("bid", plan -> nothing());
+            }
+        }
+
+        private NextRelease() {}
+    }
+
     @AfterEach
     void close() {
         app.close();
@@ -440,6 +456,20 @@ class ResentRequestsTest {
         till.tell(new Till.Notify(1, true));
 
         assertThat(app.await(reply)).isEqualTo(2);
+    }
+
+    @Test
+    void a_keyed_start_can_be_retried_after_its_plan_has_gained_a_component() {
+        WorkflowStatus first = app.entity(Bid.class, "b").once("start").await(Bid.start(new Bid.Plan(1)));
+        app.switchTo(Node.named("resent")
+                .entity(Till.class, () -> new Till(doubles))
+                .entity(NextRelease.Bid.class, NextRelease.Bid::new));
+
+        WorkflowStatus second = app.entity(NextRelease.Bid.class, "b")
+                .once("start")
+                .await(NextRelease.Bid.start(new NextRelease.Bid.Plan(1, 1)));
+
+        assertThat(second).isEqualTo(first);
     }
 
     private CompletionStage<Integer> park(String key) {

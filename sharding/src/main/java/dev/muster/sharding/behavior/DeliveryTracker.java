@@ -107,10 +107,11 @@ public final class DeliveryTracker {
      *
      * @return true if the request has been answered, and false if its handler must run
      */
-    public boolean tryAnswerWithoutHandler(RequestDelivery delivery, Object request, long nowMillis) {
+    public boolean tryAnswerWithoutHandler(
+            RequestDelivery delivery, Object request, HandlerRegistry handlers, long nowMillis) {
         currentInput = null;
         if (delivery.key() instanceof IdempotencyKey key) {
-            return tryAnswerWithoutHandler(key, delivery, request, nowMillis);
+            return tryAnswerWithoutHandler(key, delivery, request, handlers, nowMillis);
         }
         if (delivery.key() instanceof OutboxMessageKey key) {
             EncodedReply answer = deliveryState == null ? null : deliveryState.findReplyIfDuplicate(key);
@@ -125,11 +126,14 @@ public final class DeliveryTracker {
     }
 
     private boolean tryAnswerWithoutHandler(
-            IdempotencyKey key, RequestDelivery delivery, Object request, long nowMillis) {
+            IdempotencyKey key, RequestDelivery delivery, Object request, HandlerRegistry handlers, long nowMillis) {
         StoredReply storedReply = deliveryState == null ? null : deliveryState.findStoredReply(key);
         if (storedReply != null) {
-            EncodedReply refusal =
-                    KeyRefusal.checkReuse(protocol, storedReply.key(), storedReply.requestName(), delivery, request);
+            // A release that changes the components of a plan also changes the fingerprint of a true retry.
+            IdempotencyKey first = key.hasOtherContentThan(storedReply.key()) && handlers.isRepeatedStart(request)
+                    ? key
+                    : storedReply.key();
+            EncodedReply refusal = KeyRefusal.checkReuse(protocol, first, storedReply.requestName(), delivery, request);
             delivery.replyTo().replyEncoded(refusal == null ? storedReply.answer() : refusal);
         } else if (deliveryState != null && deliveryState.mayHaveEvictedReply(key)) {
             // This check precedes the next one, whose rejection would imply that the request has never run.

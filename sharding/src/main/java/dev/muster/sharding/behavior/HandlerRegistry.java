@@ -162,6 +162,13 @@ public final class HandlerRegistry {
         return handler == null ? null : () -> handler.apply(message, reason);
     }
 
+    /** See {@link TaggedReplyHandler#isRepeatedStart}. */
+    public boolean isRepeatedStart(Object request) {
+        return responseHandlers != null
+                && responseHandlers.tagged != null
+                && responseHandlers.tagged.isRepeatedStart(request);
+    }
+
     List<DeliveryEntry> entriesForStoredReply() {
         return responseHandlers == null || responseHandlers.tagged == null
                 ? List.of()

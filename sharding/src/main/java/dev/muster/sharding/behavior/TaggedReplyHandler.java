@@ -41,4 +41,7 @@ public interface TaggedReplyHandler {
 
     /** Returns the reminders to add to a write that stores only a reply. */
     List<DeliveryEntry> entriesForStoredReply();
+
+    /** Returns whether a request is a start with the plan that is stored, as this release reads it. */
+    boolean isRepeatedStart(Object request);
 }

@@ -70,7 +70,10 @@ final class RequestAdmission {
         DeliveryTracker tracker = instance.getOrCreateTracker();
         if ((parked != null && parked.tryJoin(delivery, request))
                 || tracker.tryAnswerWithoutHandler(
-                        delivery, request, instance.activation().platform().currentTimeMillis())) {
+                        delivery,
+                        request,
+                        instance.behavior().handlers(),
+                        instance.activation().platform().currentTimeMillis())) {
             return null;
         }
         UnstoredReplies.Entry unstored = instance.activation().unstoredReplies().take(delivery);

@@ -130,6 +130,12 @@ public final class WorkflowRunner<P> implements TaggedReplyHandler {
         return transition.toWrite();
     }
 
+    @Override
+    public boolean isRepeatedStart(Object request) {
+        P stored = context().storedState().plan();
+        return stored != null && host.createStartRequest(stored).equals(request);
+    }
+
     private boolean isSamePlan(P stored, P plan) {
         try {
             return stored.equals(plan)
