@@ -117,8 +117,9 @@ final class ReadBackCheck {
             if (raw.isArray()) {
                 return (value, pass) -> copyArray(raw, value, content, pass);
             }
+            boolean canShare = type.isMapLikeType() && SchemaDescriber.isDeeplyImmutable(type.getContentType());
             return type.isMapLikeType()
-                    ? (value, pass) -> copyMap(raw, (Map<?, ?>) value, content, pass)
+                    ? (value, pass) -> copyMap(raw, (Map<?, ?>) value, content, canShare, pass)
                     : (value, pass) -> copyCollection(raw, (Collection<?>) value, content, pass);
         } else if (raw == Optional.class) {
             Copier content = copierOf(Objects.requireNonNull(OptionalModule.valueTypeOf(type)), records);
@@ -182,9 +183,9 @@ final class ReadBackCheck {
         return copy;
     }
 
-    private static Object copyMap(Class<?> declared, Map<?, ?> map, Copier content, Pass pass)
+    private static Object copyMap(Class<?> declared, Map<?, ?> map, Copier content, boolean canShareValues, Pass pass)
             throws DataLossException, ReflectiveOperationException {
-        Object view = findView(declared, map);
+        Object view = canShareValues ? findView(declared, map) : null;
         if (view != null) {
             for (Map.Entry<?, ?> entry : map.entrySet()) {
                 pass.isNearLimit |= isLongKey(entry.getKey());
@@ -277,9 +278,14 @@ final class ReadBackCheck {
                     ? KotlinClass.of(type).create(arguments, new BitSet())
                     : constructor.newInstance(arguments);
             for (int index = 0; index < arguments.length; index++) {
-                if (!hasSameContent(arguments[index], components.get(index).readValue(copy))) {
+                Component component = components.get(index);
+                // A constructor may also have added to or removed from the collection that it was given.
+                boolean isResized = arguments[index] instanceof Collection<?> given
+                        && component.readValue(value) instanceof Collection<?> original
+                        && given.size() != original.size();
+                if (isResized || !hasSameContent(arguments[index], component.readValue(copy))) {
                     throw new DataLossException(WireNames.displayName(type) + " changes its component "
-                            + components.get(index).name()
+                            + component.name()
                             + " each time it is constructed; move that to a factory method");
                 }
             }

@@ -55,6 +55,18 @@ class ReadBackCheckTest {
         }
     }
 
+    record WithFee(List<Integer> lines) implements Value {
+        WithFee {
+            lines.add(1);
+        }
+    }
+
+    record Sorted(Map<String, List<Integer>> lines) implements Value {
+        Sorted {
+            lines.values().forEach(Collections::sort);
+        }
+    }
+
     record Copied(List<byte[]> parts, String name) implements Value {
         Copied {
             parts = parts.stream().map(byte[]::clone).toList();
@@ -83,6 +95,7 @@ class ReadBackCheckTest {
                 new SortedCounts(repeated),
                 new Counts(Map.of("\u4e2d".repeat(20_000), 1)),
                 new Cents(1),
+                new WithFee(new ArrayList<>()),
                 invalid);
     }
 
@@ -122,6 +135,17 @@ class ReadBackCheckTest {
     void an_ordinary_value_needs_no_decoding() throws Exception {
         assertThat(new ReadBackCheck(CODEC.type()).isCertainlyReadable(nest(new NonEmpty(List.of("a")))))
                 .isTrue();
+    }
+
+    @Test
+    void the_check_does_not_change_the_values_of_a_map() {
+        List<Integer> lines = new ArrayList<>(List.of(2));
+        Value value = new Sorted(Map.of("key", lines));
+        lines.add(1);
+
+        CODEC.encodeForStorage(nest(value));
+
+        assertThat(lines).containsExactly(2, 1);
     }
 
     private static Nested nest(Value value) {
