@@ -9,6 +9,7 @@ import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.Outcome;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestRejected;
@@ -470,6 +471,28 @@ class ResentRequestsTest {
                 .await(NextRelease.Bid.start(new NextRelease.Bid.Plan(1, 1)));
 
         assertThat(second).isEqualTo(first);
+    }
+
+    @Test
+    void a_hand_off_waits_for_the_short_call_of_a_parked_request() {
+        for (int seed = 0; seed < 30; seed++) {
+            Doubles own = new Doubles();
+            try (ApplicationKit moving =
+                    ApplicationKit.of(Node.named("moving").entity(Till.class, () -> new Till(own)), seed)) {
+                EntityRef<Till> target = moving.entity(Till.class, "t");
+                CompletionStage<Integer> reply = target.once("k").ask(new Till.Charge());
+                moving.injectFaults(InjectedFault.HAND_OFF);
+
+                for (int read = 0; read < 10; read++) {
+                    target.tell(new Till.End(Ending.READ));
+                    moving.advance(Duration.ofMillis(100));
+                }
+                own.bank.complete(true);
+
+                assertThat(moving.await(reply)).isEqualTo(7);
+                assertThat(own.runs).as("runs with seed %d", seed).isOne();
+            }
+        }
     }
 
     private CompletionStage<Integer> park(String key) {

@@ -971,7 +971,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
             return;
         }
         if (command == LifecycleCommand.PASSIVATE
-                && !requireInstance().behavior().drain()
+                && (!requireInstance().behavior().drain() || shouldAwaitParkedPipe())
                 && !isPastStopDeadline()) {
             tellAfter(DRAIN_POLL_INTERVAL, command);
             return;
@@ -1011,6 +1011,13 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
         LifecycleCommand command = pendingPassivation;
         deactivate();
         restartIfRequestsWait(command);
+    }
+
+    /** The next owner would repeat the call. The wait is short, because it holds up the whole shard. */
+    private boolean shouldAwaitParkedPipe() {
+        return shard.isStopping()
+                && requireInstance().mayHavePipeForParkedRequest()
+                && shard.stoppingForNanos(platform().nanoTime()) < Backlog.HAND_OFF_GRACE_NANOS;
     }
 
     private boolean isPastStopDeadline() {

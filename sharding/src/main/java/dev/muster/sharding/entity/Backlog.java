@@ -49,7 +49,7 @@ final class Backlog {
      */
     private static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final long HAND_OFF_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
+    static final long HAND_OFF_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final long askTimeoutNanos;
     private final int maxRequests;

@@ -86,6 +86,8 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     /** Whether the next pipe may come from a repeating timer that restarts the work of an earlier instance. */
     private boolean mayRestartPipes;
 
+    private boolean hasPipedForParkedRequest;
+
     EntityInstance(Activation activation, LocalEntities entities, EntityStorage storage) {
         this.entities = entities;
         this.activation = activation;
@@ -490,6 +492,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
             activation.advancePipeEpoch();
         }
         boolean servesParked = isDeferringReply && !currentReplyTo().isOneWay();
+        hasPipedForParkedRequest |= servesParked;
         new NodePipeSink(this, activation, entities, activation.pipeEpoch(), servesParked, observation.beginPipe())
                 .start(output);
     }
@@ -506,6 +509,10 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
                 activation.advancePipeEpoch();
             }
         }
+    }
+
+    boolean mayHavePipeForParkedRequest() {
+        return hasPipedForParkedRequest && behavior.hasPendingPipes() && parked != null && parked.isAwaited();
     }
 
     @Override
