@@ -39,7 +39,7 @@ import java.util.stream.Collectors;
 /**
  * Jackson serializers for the JDK value types that are encoded as their standard text, both as values and as map keys.
  */
-final class TextValueCodecs {
+public final class TextValueCodecs {
     private static final int MAX_CHARS_IN_MESSAGE = 100;
 
     /** {@code YearMonth.toString} prints a year such as 12345 in a form that {@code YearMonth.parse} rejects. */
@@ -64,7 +64,11 @@ final class TextValueCodecs {
             usingToString(Currency.class, Currency::getInstance),
             new TextFormat<>(Locale.class, TextValueCodecs::toLanguageTag, TextValueCodecs::parseLanguageTag));
 
-    private record TextFormat<T>(Class<T> type, Function<T, String> formatter, Function<String, T> parser) {}
+    private record TextFormat<T>(Class<T> type, Function<T, String> formatter, Function<String, T> parser) {
+        String format(Object value) {
+            return formatter.apply(type.cast(value));
+        }
+    }
 
     private TextValueCodecs() {}
 
@@ -73,6 +77,14 @@ final class TextValueCodecs {
         return supportedTypes().stream()
                 .filter(type -> type.getSimpleName().equals(typeName))
                 .allMatch(type -> parserOf(type).apply(text).isPresent());
+    }
+
+    /** Returns whether decoding keeps all of a text. An {@code Instant}, for one, accepts an offset and discards it. */
+    public static boolean isExactText(String typeName, String text) {
+        return FORMATS.stream()
+                .filter(format -> format.type().getSimpleName().equals(typeName))
+                .allMatch(
+                        format -> parseIfValid(format, text).map(format::format).equals(Optional.of(text)));
     }
 
     static Set<Class<?>> supportedTypes() {

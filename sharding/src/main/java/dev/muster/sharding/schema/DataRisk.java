@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param storedName the name and version under which the affected values are stored; empty if all are affected
  * @param replacement null unless a record has lost one component and gained another
+ * @param changedType the reader's type for a value that was written as another type; null for any other risk
  */
 public record DataRisk(
         String typeName,
@@ -15,7 +16,8 @@ public record DataRisk(
         String storedName,
         Kind kind,
         Incompatibility incompatibility,
-        @Nullable ComponentReplacement replacement) {
+        @Nullable ComponentReplacement replacement,
+        @Nullable String changedType) {
     /** Whether the writer and the reader can serve together as long as no affected value is stored. */
     public enum Kind {
         /** They can, and the change is usually harmless, so that only a stored value is a reason to object. */

@@ -7,7 +7,6 @@ import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.function.BiPredicate;
@@ -15,50 +14,50 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks whether another release, given by its schema, can read a specific encoded value without changing its meaning.
- * Unknown components are ignored, except in a request, where they must be empty, and in the given replacements.
+ * Unknown components are ignored, except in a request, where they must be empty, and where a given risk applies.
  */
 public final class ReadabilityChecker {
     private static final String TYPE_PROPERTY = "@type";
     private static final Pattern UUID_TEXT = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
     private final EntitySchema reader;
-    private final boolean isStrict;
-    private final List<ComponentReplacement> replacements;
+    private final Mode mode;
+    private final List<DataRisk> risks;
     private final BiPredicate<String, String> isValidText;
+
+    private enum Mode {
+        /** An unknown component was removed, and is ignored. */
+        LENIENT,
+        /** An unknown component must be empty. */
+        REQUEST,
+        /** The value may have been written as another type, so an unknown property may be a map entry or a subtype. */
+        CHANGED_TYPE
+    }
 
     public ReadabilityChecker(EntitySchema reader) {
         this(reader, List.of());
     }
 
-    /** Creates a checker that also rejects a record that has a value for a lost component and lacks the gained one. */
+    /** Creates a checker that also rejects the values that a replaced component or a changed type would lose. */
     public ReadabilityChecker(EntitySchema reader, List<DataRisk> risks) {
-        this(
-                reader,
-                false,
-                risks.stream()
-                        .map(DataRisk::replacement)
-                        .filter(Objects::nonNull)
-                        .toList(),
-                (type, text) -> true);
+        this(reader, Mode.LENIENT, risks, (type, text) -> true);
     }
 
     private ReadabilityChecker(
-            EntitySchema reader,
-            boolean isStrict,
-            List<ComponentReplacement> replacements,
-            BiPredicate<String, String> isValidText) {
-        this.isValidText = isValidText;
-        this.replacements = replacements;
+            EntitySchema reader, Mode mode, List<DataRisk> risks, BiPredicate<String, String> isValidText) {
         this.reader = reader;
-        this.isStrict = isStrict;
+        this.mode = mode;
+        this.risks = risks;
+        this.isValidText = isValidText;
     }
 
     /** Returns a checker that also tests each text against the name of the scalar type that it is read as. */
     public ReadabilityChecker withTextCheck(BiPredicate<String, String> check) {
-        return new ReadabilityChecker(reader, isStrict, replacements, check);
+        return new ReadabilityChecker(reader, mode, risks, check);
     }
 
     /** Describes the part of a request that makes the release reject it; empty if it accepts the request. */
@@ -67,7 +66,7 @@ public final class ReadabilityChecker {
         String label = "the request " + name + " of " + reader.typeName();
         return requestSchema == null
                 ? Optional.of(label)
-                : new ReadabilityChecker(reader, true, List.of(), isValidText)
+                : new ReadabilityChecker(reader, Mode.REQUEST, List.of(), isValidText)
                         .checkComponents(requestSchema.components(), request)
                         .map(part -> part + " in " + label);
     }
@@ -108,7 +107,7 @@ public final class ReadabilityChecker {
     }
 
     private Optional<String> checkComponents(Map<String, SchemaType> components, JsonNode value) {
-        if (isStrict) {
+        if (mode == Mode.REQUEST) {
             for (Map.Entry<String, JsonNode> part : value.properties()) {
                 String name = part.getKey();
                 if (!name.equals(TYPE_PROPERTY) && !components.containsKey(name) && !isEmptyValue(part.getValue())) {
@@ -144,8 +143,16 @@ public final class ReadabilityChecker {
         if (value.isNull()) {
             return Optional.empty();
         }
+        if (mode == Mode.LENIENT
+                && risks.stream().anyMatch(risk -> type.toString().equals(risk.changedType()))) {
+            return new ReadabilityChecker(reader, Mode.CHANGED_TYPE, risks, isValidText).checkValue(type, value);
+        }
         if (type.isByteArray()) {
-            return value.isBinary() || value.isArray() ? Optional.empty() : wrongShape(type.toString());
+            if (value.isArray()) {
+                return findFirstProblem(
+                        value, part -> checkValue(type.arguments().get(0), part));
+            }
+            return value.isBinary() ? Optional.empty() : wrongShape(type.toString());
         }
         if (reader.isScalar(type)) {
             return isReadableScalar(ScalarTypes.unbox(type.name()), value)
@@ -209,7 +216,7 @@ public final class ReadabilityChecker {
         if (ScalarTypes.integralBits(name) > 0) {
             return findFirstProblem(
                     () -> map.fieldNames(),
-                    key -> key.matches("-?\\d+") && fitsIntegralType(name, new BigInteger(key))
+                    key -> key.matches("0|-?[1-9]\\d*") && fitsIntegralType(name, new BigInteger(key))
                             ? Optional.empty()
                             : wrongShape("a key"));
         }
@@ -221,15 +228,39 @@ public final class ReadabilityChecker {
             // An application's record may have the name of a scalar type that is also in use.
             return ScalarTypes.isScalar(name) ? Optional.empty() : wrongShape(name);
         }
-        for (ComponentReplacement replacement : replacements) {
-            if (replacement.recordName().equals(name)
+        if (mode == Mode.CHANGED_TYPE) {
+            for (Map.Entry<String, JsonNode> part : value.properties()) {
+                boolean isOwnName = part.getKey().equals(TYPE_PROPERTY)
+                        && part.getValue().asText().equals(name);
+                if (!isOwnName && !components.containsKey(part.getKey())) {
+                    return wrongShape(name);
+                }
+            }
+        }
+        for (DataRisk risk : risks) {
+            ComponentReplacement replacement = risk.replacement();
+            if (replacement != null
+                    && replacement.recordName().equals(name)
                     && !components.containsKey(replacement.lost())
-                    && !isEmptyValue(value.path(replacement.lost()))
-                    && !value.has(replacement.gained())) {
+                    && !value.has(replacement.gained())
+                    && isLostByRename(value.path(replacement.lost()), components.get(replacement.gained()))) {
                 return Optional.of("the component " + replacement.lost());
             }
         }
         return checkComponents(components, value);
+    }
+
+    /** Even 0, false or an empty list is lost if the gained component could hold it, but is read as null. */
+    private boolean isLostByRename(JsonNode value, @Nullable SchemaType gained) {
+        if (!isEmptyValue(value)) {
+            return true;
+        }
+        if (value.isNull() || value.isMissingNode() || gained == null || ScalarTypes.isPrimitive(gained.name())) {
+            return false;
+        }
+        return gained.name().equals("String")
+                ? value.isTextual()
+                : checkValue(gained, value).isEmpty();
     }
 
     private static Optional<String> wrongShape(String expected) {

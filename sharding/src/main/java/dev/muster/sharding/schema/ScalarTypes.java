@@ -66,6 +66,10 @@ final class ScalarTypes {
         return isNumber(name) || TEXT_TYPES.contains(name) || name.equals("boolean") || name.equals("void");
     }
 
+    static boolean isPrimitive(String typeName) {
+        return PRIMITIVE_BY_WRAPPER.containsValue(typeName);
+    }
+
     static String unbox(String typeName) {
         return PRIMITIVE_BY_WRAPPER.getOrDefault(typeName, typeName);
     }

@@ -323,7 +323,8 @@ public final class SchemaComparison {
                         "if it was renamed, write @Wire(\"" + lost + "\") before " + replacement.gained()
                                 + "; to ignore its values, write @Wire(dropped = \"" + lost + "\") on "
                                 + replacement.recordName()),
-                replacement);
+                replacement,
+                null);
     }
 
     /**
@@ -376,11 +377,18 @@ public final class SchemaComparison {
     }
 
     private void compareAmbiguousTypes(Location location, SchemaType written, SchemaType read) {
-        compareVariants(
-                EntitySchema::recordVariants,
-                written,
-                read,
-                (from, to) -> compareComponents(location.record(written), read.name(), from, to));
+        if (!haveSameShape(written, read)) {
+            reportTypeChange(location, Severity.ALL_VALUES, written, read);
+            return;
+        }
+        compareVariants(EntitySchema::recordVariants, written, read, (from, to) -> {
+            Runnable comparison = () -> compareComponents(location.record(written), read.name(), from, to);
+            if (mayDifferByTypeArguments(read, from, to)) {
+                compareAsUnlikely(comparison);
+            } else {
+                comparison.run();
+            }
+        });
         compareVariants(
                 EntitySchema::choiceVariants,
                 written,
@@ -411,12 +419,35 @@ public final class SchemaComparison {
                         target);
             } else {
                 // The target is a new type, or its former description is still in use elsewhere.
-                DataRisk.Kind outer = maxKind;
-                maxKind = DataRisk.Kind.UNLIKELY;
-                sources.forEach(source -> compare.accept(source, target));
-                maxKind = outer;
+                compareAsUnlikely(() -> sources.forEach(source -> compare.accept(source, target)));
             }
         }
+    }
+
+    /** The protocol lines omit type arguments, so two descriptions of a generic record may be unrelated uses of it. */
+    private boolean mayDifferByTypeArguments(
+            SchemaType read, Map<String, SchemaType> from, Map<String, SchemaType> to) {
+        return !from.equals(to)
+                && from.keySet().equals(to.keySet())
+                && reader.recordVariants(read.name()).stream()
+                        .anyMatch(other -> !other.equals(to) && other.keySet().equals(to.keySet()));
+    }
+
+    /** Returns whether both types are records, both are choices, or an enum is read as text. */
+    private boolean haveSameShape(SchemaType written, SchemaType read) {
+        boolean areRecords = !writer.recordVariants(written.name()).isEmpty()
+                && !reader.recordVariants(read.name()).isEmpty();
+        boolean readsChoice = !reader.choiceVariants(read.name()).isEmpty()
+                || (read.name().equals("String") && !writer.isSealed(written.name()));
+        return areRecords
+                || (readsChoice && !writer.choiceVariants(written.name()).isEmpty());
+    }
+
+    private void compareAsUnlikely(Runnable comparison) {
+        DataRisk.Kind outer = maxKind;
+        maxKind = DataRisk.Kind.UNLIKELY;
+        comparison.run();
+        maxKind = outer;
     }
 
     /** Runs a comparison on trial, and discards its findings. */
@@ -485,11 +516,14 @@ public final class SchemaComparison {
 
     private void reportTypeChange(Location location, Severity severity, SchemaType written, SchemaType read) {
         String loss = severity == Severity.ALL_VALUES ? "" : ", which cannot hold every value";
-        report(
+        add(
                 severity == Severity.NUMERIC_NARROWING ? DataRisk.Kind.AVOIDABLE : DataRisk.Kind.EXCLUSIVE,
-                severity,
-                location.description() + " is written as " + written + " and read as " + read + loss,
-                location.remedy());
+                new Incompatibility(
+                        severity,
+                        location.description() + " is written as " + written + " and read as " + read + loss,
+                        location.remedy()),
+                null,
+                read.toString());
     }
 
     private void report(Severity severity, String description, String remedy) {
@@ -497,16 +531,21 @@ public final class SchemaComparison {
     }
 
     private void report(DataRisk.Kind kind, Severity severity, String description, String remedy) {
-        add(kind, new Incompatibility(severity, description, remedy), null);
+        add(kind, new Incompatibility(severity, description, remedy), null, null);
     }
 
-    private void add(DataRisk.Kind kind, Incompatibility incompatibility, @Nullable ComponentReplacement replacement) {
+    private void add(
+            DataRisk.Kind kind,
+            Incompatibility incompatibility,
+            @Nullable ComponentReplacement replacement,
+            @Nullable String changedType) {
         findings.add(new DataRisk(
                 reader.typeName(),
                 writer.isEventSourced(),
                 Objects.requireNonNullElse(storedName, ""),
                 kind.compareTo(maxKind) > 0 ? maxKind : kind,
                 incompatibility,
-                replacement));
+                replacement,
+                changedType));
     }
 }

@@ -3,6 +3,7 @@ package dev.muster.sharding.startup;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.SnapshotSchema;
+import dev.muster.sharding.codec.TextValueCodecs;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.codec.WireCodec;
 import dev.muster.sharding.request.EntityName;
@@ -130,8 +131,10 @@ public final class StoredDataCheck {
             if (relevant == null) {
                 return Optional.empty();
             }
+            boolean hasChangedType = relevant.stream().anyMatch(risk -> risk.changedType() != null);
             // The decoder alone is too lenient: it ignores unknown components, and converts between scalar types.
-            ReadabilityChecker checker = new ReadabilityChecker(protocol.schema(), relevant);
+            ReadabilityChecker checker = new ReadabilityChecker(protocol.schema(), relevant)
+                    .withTextCheck((type, text) -> !hasChangedType || TextValueCodecs.isExactText(type, text));
             JsonNode tree = WireCodec.readTree(value.cbor().bytes());
             Optional<String> unreadable = protocol.isEventSourced()
                     ? checker.findUnreadableInEvent(value.name(), tree)
