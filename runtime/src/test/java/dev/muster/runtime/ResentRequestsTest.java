@@ -439,9 +439,10 @@ class ResentRequestsTest {
         assertThat(app.state(Till.class, "t")).isEqualTo(1);
     }
 
-    @Test
-    void one_pipe_result_arrives_if_its_parked_request_is_resent() {
-        till.once("k").ask(new Till.Charge());
+    @ParameterizedTest
+    @ValueSource(ints = {1, 30})
+    void one_pipe_result_arrives_whether_or_not_its_parked_request_is_resent(int timeoutSeconds) {
+        till.once("k").ask(new Till.Charge(), Duration.ofSeconds(timeoutSeconds));
         app.advance(Duration.ofSeconds(2));
 
         failThenCompletePipes();

@@ -115,6 +115,9 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     /** Increases whenever the pending pipes become obsolete; see {@link Piped#isObsolete}. */
     private int pipeEpoch;
 
+    /** The number of instances that have started a pipe for a parked request. */
+    private int parkedPipeEpoch;
+
     private enum State {
         INACTIVE,
         /** The entity is being added to the list of remembered entities. */
@@ -565,6 +568,14 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
 
     void advancePipeEpoch() {
         pipeEpoch++;
+    }
+
+    int advanceParkedPipeEpoch() {
+        return ++parkedPipeEpoch;
+    }
+
+    int parkedPipeEpoch() {
+        return parkedPipeEpoch;
     }
 
     int pipeEpoch() {

@@ -22,6 +22,7 @@ import dev.muster.sharding.request.ReplyTo;
 import dev.muster.sharding.request.RequestDelivery;
 import dev.muster.sharding.request.WatchKey;
 import dev.muster.sharding.storage.EntityStorage;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -86,7 +87,8 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     /** Whether the next pipe may come from a repeating timer that restarts the work of an earlier instance. */
     private boolean mayRestartPipes;
 
-    private boolean hasPipedForParkedRequest;
+    /** Is 0 until this instance starts a pipe for a parked request. */
+    private int parkedPipeEpoch;
 
     EntityInstance(Activation activation, LocalEntities entities, EntityStorage storage) {
         this.entities = entities;
@@ -491,9 +493,13 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
             mayRestartPipes = false;
             activation.advancePipeEpoch();
         }
-        boolean servesParked = isDeferringReply && !currentReplyTo().isOneWay();
-        hasPipedForParkedRequest |= servesParked;
-        new NodePipeSink(this, activation, entities, activation.pipeEpoch(), servesParked, observation.beginPipe())
+        Duration resendInterval = null;
+        if (isDeferringReply && !currentReplyTo().isOneWay()) {
+            parkedPipeEpoch = parkedPipeEpoch == 0 ? activation.advanceParkedPipeEpoch() : parkedPipeEpoch;
+            resendInterval =
+                    isHandlingAskOrTell() ? RecentOutcomes.CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL;
+        }
+        new NodePipeSink(this, activation, entities, activation.pipeEpoch(), resendInterval, observation.beginPipe())
                 .start(output);
     }
 
@@ -512,7 +518,11 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     }
 
     boolean mayHavePipeForParkedRequest() {
-        return hasPipedForParkedRequest && behavior.hasPendingPipes() && parked != null && parked.isAwaited();
+        return parkedPipeEpoch != 0 && behavior.hasPendingPipes() && parked != null && parked.isAwaited();
+    }
+
+    int parkedPipeEpoch() {
+        return parkedPipeEpoch;
     }
 
     @Override

@@ -115,7 +115,12 @@ final class InputDispatcher {
     private void onPipeResult(EntityInstance instance, Piped piped) {
         if (piped.isObsolete()) {
             counters.undeliveredRequests.increment();
-        } else if (instance.hasLease()) {
+            return;
+        }
+        if (piped.tryAwaitResend()) {
+            return;
+        }
+        if (instance.hasLease()) {
             List<BehaviorOutput> outputs = instance.observeHandler(
                     Piped.class, piped.trace(), () -> instance.behavior().receivePiped(piped.request()));
             instance.performInternalInput(piped, outputs);

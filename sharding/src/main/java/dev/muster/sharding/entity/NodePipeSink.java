@@ -5,6 +5,7 @@ import dev.muster.sharding.behavior.PipeSink;
 import dev.muster.sharding.observation.EntityMdc;
 import dev.muster.sharding.observation.EntityStep.Result;
 import dev.muster.sharding.observation.ObservedActivity;
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param instance the instance that started the pipe
  * @param epoch the activation's pipe epoch at that time
- * @param servesParkedRequest whether the handler that started it has deferred its reply
+ * @param resendInterval the time within which the parked request that started it is resent; null if there is none
  * @param span covers the wait for the pipe; null if it is not traced
  */
 record NodePipeSink(
@@ -21,7 +22,7 @@ record NodePipeSink(
         Activation activation,
         LocalEntities entities,
         int epoch,
-        boolean servesParkedRequest,
+        @Nullable Duration resendInterval,
         @Nullable ObservedActivity span)
         implements PipeSink {
 
@@ -34,7 +35,7 @@ record NodePipeSink(
         if (span != null) {
             span.end(Result.SUCCESS, null);
         }
-        Piped result = new Piped(this, request, ObservedActivity.traceContextOf(span));
+        Piped result = new Piped(this, request, ObservedActivity.traceContextOf(span), false);
         if (!entities.typeContext().environment().tryRedirectPipeResult(result) && !activation.tell(result)) {
             entities.counters().undeliveredRequests.increment();
         }

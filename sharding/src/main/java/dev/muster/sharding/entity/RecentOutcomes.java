@@ -35,7 +35,7 @@ final class RecentOutcomes {
     private static final long REPLY_MARGIN_MILLIS = 50;
 
     /** Longer than the longest pause between two attempts of {@code once}. */
-    private static final Duration CALLER_RETENTION = Duration.ofSeconds(3);
+    static final Duration CALLER_RETENTION = Duration.ofSeconds(3);
 
     private final LocalEntities entities;
     private final Map<KeyedRequestId, Entry> entries = new ConcurrentHashMap<>();

@@ -25,7 +25,7 @@ class StashTest {
     @Test
     void messages_are_polled_in_arrival_order() {
         TimerFired tick = new TimerFired("tick", "now", null);
-        Piped pipe = new Piped(null, () -> "home", "");
+        Piped pipe = new Piped(null, () -> "home", "", false);
         room.offer(tick);
         room.offer(REQUEST);
         room.offer(pipe);
@@ -43,7 +43,7 @@ class StashTest {
 
         assertThat(room.offer(ASKED)).isFalse();
         assertThat(room.offer(REQUEST)).isTrue();
-        assertThat(room.offer(new Piped(null, () -> 1, ""))).isTrue();
+        assertThat(room.offer(new Piped(null, () -> 1, "", false))).isTrue();
         room.poll();
         room.poll();
         assertThat(room.offer(ASKED)).isFalse();
@@ -56,7 +56,7 @@ class StashTest {
     void draining_returns_requests_and_discards_internal_messages() {
         room.offer(new TimerFired("tick", 1, null));
         room.offer(REQUEST);
-        room.offer(new Piped(null, () -> 1, ""));
+        room.offer(new Piped(null, () -> 1, "", false));
         List<RequestDelivery> left = new ArrayList<>();
 
         room.drainRequests(left::add);
