@@ -164,7 +164,7 @@ public final class WorkflowStep<P, R> {
      * left out, unless the way back may have changed its request or begun another round of a loop.
      *
      * @param repeats true for a lookup that each try needs. False for an effect such as a payment, which is then left
-     *     out until the step succeeds or the workflow reaches a step that follows its success
+     *     out until the step succeeds, even in the next round of a loop
      * @return this step
      */
     public WorkflowStep<P, R> repeatOnRetry(boolean repeats) {

@@ -273,6 +273,70 @@ class WorkflowReleasesTest {
     }
 
     @Test
+    void a_step_that_an_earlier_version_was_compensating_is_tried_again() {
+        Harness flow = new Harness(w -> w.calling("charge", bank)
+                .undo(plan -> w.call(refunds::call))
+                .undoEvenIfUnknown()
+                .within(ofSeconds(5))
+                .onTimeout("charge"));
+        flow.kit.advance(ofSeconds(6));
+        WorkflowState<?> state = (WorkflowState<?>) flow.kit.state();
+        flow.kit.restartFromState(
+                new WorkflowState<>(new Plan(""), null, 0, state.progress(), state.flow(), state.history(), null));
+
+        refunds.last().complete("refunded");
+
+        assertThat(flow.position()).isEqualTo("RUNNING charge");
+        assertThat(bank.keys).hasSize(2);
+    }
+
+    @Test
+    void a_skip_to_the_reminder_of_an_approval_does_not_approve() {
+        Harness flow = new Harness(w -> {
+            w.waitFor("approval", Note.class).within(ofSeconds(10)).onTimeout("remind");
+            w.calling("pay", bank).next(END);
+            marking(w, "remind").next("approval");
+        });
+
+        flow.kit.ask(Scripted.skip("approval", "remind"));
+
+        assertThat(flow.position()).isEqualTo("WAITING approval");
+        assertThat(flow.text()).isEqualTo("remind");
+    }
+
+    @Test
+    void a_condition_on_the_result_of_a_skipped_step_does_not_cancel_an_abort() {
+        Harness flow = new Harness(w -> {
+            w.calling("stock", bank).keep(Plan::plus).retry(1, ofSeconds(1));
+            w.idle("ship").when(plan -> !plan.text().isEmpty());
+        });
+        flow.advanceHours(1);
+
+        flow.kit.ask(Scripted.skip("stock"));
+
+        assertThat(flow.position()).isEqualTo("UNDONE");
+    }
+
+    @Test
+    void steps_of_a_loop_that_are_swapped_by_their_edges_are_neither_repeated_nor_missed() {
+        for (int seconds : List.of(5, 15)) {
+            isNew = false;
+            Harness flow = new Harness(w -> {
+                w.idle("month").next(isNew ? "b" : "a");
+                resting(w, "a").next(isNew ? "tick" : "b");
+                resting(w, "b").next(isNew ? "a" : "tick");
+                w.waitFor("tick", Note.class).next("month");
+            });
+            flow.kit.advance(ofSeconds(seconds));
+
+            switchRelease(flow);
+            flow.advanceHours(1);
+
+            assertThat(flow.position()).isEqualTo(seconds == 5 ? "STUCK a" : "STUCK b");
+        }
+    }
+
+    @Test
     void a_wait_keeps_the_result_of_its_condition() {
         Harness flow = new Harness(w -> w.waitFor("review", Note.class).when(plan -> !isNew));
 

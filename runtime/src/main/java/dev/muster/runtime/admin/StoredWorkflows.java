@@ -9,8 +9,8 @@ import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.bridge.StoredEntityInspector;
 import dev.muster.sharding.bridge.StoredEntityInspectors;
-import dev.muster.sharding.saga.SagaHistory;
 import dev.muster.sharding.saga.SagaPhase;
+import dev.muster.sharding.saga.SagaProgress;
 import dev.muster.sharding.saga.WorkflowState;
 import dev.muster.sharding.workflow.WorkflowStatuses;
 import java.util.ArrayList;
@@ -34,15 +34,18 @@ final class StoredWorkflows {
      *
      * @param isAdvancing whether it is unfinished and has not begun to compensate, even if an undo has been requested
      * @param isReadable whether this release can decode its plan
-     * @param compensatesSkippedStep whether it is compensating a step at which an operator has requested a skip
+     * @param actions the paths of the current step or of its branches in progress, unless they are being compensated
+     * @param compensations the paths of those that are
+     * @param isSkipped whether an operator has already skipped the current step or one of its branches
      */
     record StoredWorkflow(
             String id,
             WorkflowStatus status,
             boolean isAdvancing,
             boolean isReadable,
-            boolean isCompensating,
-            boolean compensatesSkippedStep) {}
+            List<String> actions,
+            List<String> compensations,
+            boolean isSkipped) {}
 
     /**
      * The workflows among one page of ids that match a filter.
@@ -124,7 +127,7 @@ final class StoredWorkflows {
         } catch (Exception unreadable) { // Upcasts and the plan's constructor are user code and may throw anything.
             return inspector
                     .findUnreadableStatus(stored.value(), unreadable)
-                    .map(stuck -> new StoredWorkflow(id, stuck, false, false, false, false));
+                    .map(stuck -> new StoredWorkflow(id, stuck, false, false, List.of(), List.of(), false));
         }
         WorkflowStatus status = WorkflowStatuses.statusOf(
                 state,
@@ -134,14 +137,15 @@ final class StoredWorkflows {
                 status,
                 state.progress().phase() == SagaPhase.RUNNING,
                 true,
-                state.isCompensating(),
-                compensatesSkippedStep(state)));
+                pathsIn(SagaPhase.RUNNING, state),
+                pathsIn(SagaPhase.UNDOING, state),
+                state.currentDecisions().isSkipped()));
     }
 
-    private static boolean compensatesSkippedStep(WorkflowState<?> state) {
-        return state.isCompensating()
-                && state.historyOrEmpty().entries().stream()
-                        .anyMatch(entry -> entry.step().equals(state.progress().step())
-                                && entry.text().startsWith(SagaHistory.SKIP_REQUESTED));
+    private static List<String> pathsIn(SagaPhase phase, WorkflowState<?> state) {
+        return state.activities()
+                .filter(run -> run.phase() == phase)
+                .map(SagaProgress::step)
+                .toList();
     }
 }

@@ -160,17 +160,29 @@ final class WorkflowEndpoints {
         boolean isBulk = request.query("bulk").isPresent();
         return skipUnless(
                 request,
-                stored -> isBulk && stored.compensatesSkippedStep()
+                stored -> isBulk && stored.isSkipped() && selectsAny(request, stored.compensations())
                         ? "the step was already skipped, and this would drop its compensation; pass --only compensation to do that"
                         : null);
     }
 
     ChangeResult skipAction(WebRequest request) {
-        return skipUnless(request, stored -> stored.isCompensating() ? "it is compensating the step" : null);
+        return skipUnless(
+                request,
+                stored -> selectsAny(request, stored.compensations())
+                        ? "this would skip the compensation of " + stored.compensations()
+                        : null);
     }
 
     ChangeResult skipCompensation(WebRequest request) {
-        return skipUnless(request, stored -> stored.isCompensating() ? null : "it is not compensating the step");
+        return skipUnless(
+                request,
+                stored -> selectsAny(request, stored.actions())
+                        ? "this would skip the action of " + stored.actions()
+                        : null);
+    }
+
+    private static boolean selectsAny(WebRequest request, List<String> paths) {
+        return request.query("branch").isPresent() ? paths.contains(requireStepPath(request)) : !paths.isEmpty();
     }
 
     private ChangeResult skipUnless(WebRequest request, Exclusion exclusion) {

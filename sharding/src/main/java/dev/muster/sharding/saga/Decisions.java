@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param standingBranches by step and branch, true if its effect has outlasted a failure of the step, and false if
  *     it has only paused or done nothing
  * @param compensatedFailure the failure for which the current step is being compensated, if a request has replaced it
+ * @param isSkipped whether an operator has skipped the current step or one of its branches
  */
 @Wire("Workflow.Decisions")
 public record Decisions(
@@ -25,9 +26,10 @@ public record Decisions(
         SortedMap<String, Integer> otherFailures,
         List<PinnedPlan> pinnedPlans,
         SortedMap<String, SortedMap<String, Boolean>> standingBranches,
-        SagaHistory.@Nullable Failure compensatedFailure) {
+        SagaHistory.@Nullable Failure compensatedFailure,
+        boolean isSkipped) {
     static final Decisions UNKNOWN = new Decisions(
-            0, RouteState.UNKNOWN, Collections.emptySortedMap(), List.of(), Collections.emptySortedMap(), null);
+            0, RouteState.UNKNOWN, Collections.emptySortedMap(), List.of(), Collections.emptySortedMap(), null, false);
 
     public int otherFailuresOf(String tag) {
         return otherFailures.getOrDefault(tag, 0);

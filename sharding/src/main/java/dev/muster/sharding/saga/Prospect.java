@@ -42,6 +42,9 @@ public record Prospect(String target, boolean isFailure, List<String> steps, int
             return List.of();
         }
         Set<String> missed = graph.stepsBefore(step);
+        if (!isFailure && graph.targetsAfterSuccess(target).contains(step)) {
+            missed.add(target); // The two steps may have been swapped by their edges alone.
+        }
         missed.remove(next);
         missed.removeAll(graph.stepsAhead(next));
         return steps.stream()

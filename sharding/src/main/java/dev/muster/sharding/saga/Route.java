@@ -55,7 +55,9 @@ final class Route {
             boolean isOnRetiredPath = graph.find(progress.step()) != null && !graph.isReachable(progress.step());
             route.visits.add(new Visit(START, null, Exit.IN_ORDER, false, false));
             for (String step : progress.done()) {
-                if (!graph.isRepeatable(step)) {
+                // A step that has failed counts as completed while it is being compensated.
+                boolean hasFailed = progress.phase() == SagaPhase.UNDOING && step.equals(progress.step());
+                if (!hasFailed && !graph.isRepeatable(step)) {
                     StepPolicy policy = graph.find(step);
                     boolean mayHaveLooped =
                             (policy == null || !policy.hasCompensation()) && (isOnRetiredPath || flow.passOf(step) > 1);
@@ -160,6 +162,9 @@ final class Route {
                     "the workflow would miss " + missed + ", which this release has moved before [" + step + "]");
         }
 
+        if (target == null && isRedirectedBack(step, next)) {
+            return changedLoop(next);
+        }
         // The jump of an operator is not an edge of the graph, so a step that is passed over later does not follow it.
         String edge = isTargetNamed && !isMissing(step) ? graph.successorOf(step) : next;
         visits.replaceAll(visit -> visit.step().equals(step) && !visit.isChosen()
@@ -218,8 +223,7 @@ final class Route {
                 break;
             }
             if (visit.isInLoop()) {
-                return NextStep.open("this release has changed the loop of [" + next
-                        + "], so it is unclear whether that step should run again");
+                return changedLoop(next);
             }
             from = next;
             next = visit.isChosen() || graph.isDecision(from) ? visit.next() : graph.successorOf(from);
@@ -231,6 +235,24 @@ final class Route {
             }
         }
         return NextStep.at(next);
+    }
+
+    private static NextStep changedLoop(String step) {
+        return NextStep.open("this release has changed the loop of [" + step
+                + "], so it is unclear whether that step should run again");
+    }
+
+    /** Returns whether an edge that led on within the round now leads to a step that has already run in it. */
+    private boolean isRedirectedBack(String step, String next) {
+        String earlier = storedSuccessor();
+        return earlier != null
+                && !earlier.equals(next)
+                && graph.find(step) != null
+                && !graph.closesLoop(step, earlier)
+                && graph.stepsAhead(next).contains(earlier)
+                && indexOf(next) > 0
+                && visits.get(indexOf(next)).isInLoop()
+                && !visits.get(indexOf(next)).wasConditionFalse();
     }
 
     private void forgetRoundFrom(String step) {

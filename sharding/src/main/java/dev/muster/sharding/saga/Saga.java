@@ -291,6 +291,12 @@ public final class Saga {
         leaveStep(null, nowMillis);
     }
 
+    /** Leaves a skipped step that has had no effect for a target that leads back to it, so that it then runs again. */
+    public void onSkippedForNow(String target, long nowMillis) {
+        flow = flow.withDetour(target);
+        endFailedStep(nowMillis);
+    }
+
     /** Leaves a step whose condition is false. It does not count as completed, so it is never compensated. */
     public void onConditionFalse(long nowMillis) {
         addHistoryEntry("skipped, because its condition is false", nowMillis);
@@ -662,7 +668,9 @@ public final class Saga {
         if (!progress().isBetweenSteps()) {
             resetForStep(step, nowMillis);
         }
-        String remedy = "; name the next step with skip, or undo the workflow";
+        String remedy = abortReason.isEmpty()
+                ? "; name the next step with skip, or undo the workflow"
+                : "; skip to the end to complete the workflow, or undo it";
         markStuck(Unicode.truncate(problem, MAX_REASON_LENGTH - remedy.length()) + remedy, AwaitedInput.NONE);
     }
 

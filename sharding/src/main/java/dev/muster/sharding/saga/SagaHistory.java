@@ -19,9 +19,6 @@ public record SagaHistory(List<Entry> entries, @Nullable Failure failure) {
     public static final int MAX_ENTRIES = 20;
     public static final SagaHistory EMPTY = new SagaHistory(List.of(), null);
 
-    /** Begins the text of the entry for a skip. */
-    public static final String SKIP_REQUESTED = "skip requested";
-
     private static final int MAX_TEXT_LENGTH = 200;
 
     /**

@@ -3,7 +3,7 @@ package dev.muster.sharding.saga;
 import dev.muster.sharding.Wire;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
-import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,20 +57,17 @@ public record WorkflowState<P>(
 
     /** Returns whether the current step, or any of its branches, is being compensated. */
     public boolean isCompensating() {
-        return matchesStepOrBranch(run -> run.phase() == SagaPhase.UNDOING);
+        return activities().anyMatch(run -> run.phase() == SagaPhase.UNDOING);
     }
 
     public boolean isAwaitingCall() {
-        return matchesStepOrBranch(run -> run.awaited() == AwaitedInput.CALL);
+        return activities().anyMatch(run -> run.awaited() == AwaitedInput.CALL);
     }
 
-    private boolean matchesStepOrBranch(Predicate<SagaProgress> test) {
+    /** Returns the progress of the current step or, if it has branches in progress, of each of them. */
+    public Stream<SagaProgress> activities() {
         FanOutState fanOut = activeFanOut();
-        return test.test(progress)
-                || (fanOut != null
-                        && fanOut.active().stream()
-                                .map(FanOutState.ActiveBranch::progress)
-                                .anyMatch(test));
+        return fanOut == null ? Stream.of(progress) : fanOut.active().stream().map(FanOutState.ActiveBranch::progress);
     }
 
     public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis) {

@@ -2,19 +2,21 @@ package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.saga.Decisions;
 import dev.muster.sharding.saga.StepGraph;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The branches whose effect stands although their step has failed, because they have no compensation. If a failure
- * transition leads back to the step, they are left out. That ends when the step succeeds, or when a loop gives up on
- * the round by continuing as after a success.
+ * transition leads back to the step, they are left out. That ends when the step succeeds.
  *
  * <p>Unless the application has declared {@code repeatOnRetry}, it also ends if the way back may have made a branch
- * into other work, as when an order is amended. Existing programs depend on such a branch running again.
+ * into other work, as in the next round of a loop or after an amendment. Existing programs depend on such a branch
+ * running again.
  */
 final class StandingBranches<P> {
     private final WorkflowContext<P> context;
@@ -56,6 +58,13 @@ final class StandingBranches<P> {
         return keys.stream().filter(key -> !standing.containsKey(key)).toList();
     }
 
+    /** Returns how many branches of a step stand, but are not among the given ones. */
+    long countOutside(String step, List<String> keys) {
+        Set<String> others = new HashSet<>(branchesOf(step).keySet());
+        keys.forEach(others::remove);
+        return others.size();
+    }
+
     /** Ends the rounds that are over because the workflow has reached a step. */
     void onStepReached(String reached, StepAction action) {
         StepGraph graph = context.definition().graph();
@@ -65,9 +74,8 @@ final class StandingBranches<P> {
                 return;
             }
             if (graph.targetsAfterSuccess(step).contains(reached)
-                    || graph.stepsAhead(step).contains(reached)) {
-                branches.clear();
-            } else if (waits && graph.successPathFrom(step).contains(reached)) {
+                    || graph.stepsAhead(step).contains(reached)
+                    || (waits && graph.successPathFrom(step).contains(reached))) {
                 branches.keySet().removeIf(key -> declaredRepeat(step, key) == null);
             }
         });
@@ -112,7 +120,7 @@ final class StandingBranches<P> {
     private @Nullable Boolean declaredRepeat(String step, String key) {
         StepDefinition<P, ?> definition = context.definition().find(step);
         Boolean own = context.definition().findBranch(step, key).repeatsOnRetry();
-        return own != null || definition == null ? own : definition.repeatsOnRetry();
+        return (own != null || definition == null) ? own : definition.repeatsOnRetry();
     }
 
     private SortedMap<String, Boolean> branchesOf(String step) {

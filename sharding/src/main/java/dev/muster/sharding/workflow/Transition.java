@@ -53,6 +53,7 @@ final class Transition<P> {
     private @Nullable P plan;
     private @Nullable FanOut<P> fanOut;
     private boolean repeatsReport;
+    private boolean isSkipped;
 
     /** Every branch that was in progress at some point of this transition, in the order of their start. */
     private final List<BranchRun<P>> branches = new ArrayList<>();
@@ -138,6 +139,10 @@ final class Transition<P> {
     /** Makes a finished child report its end again. */
     void repeatReport() {
         repeatsReport = true;
+    }
+
+    void onSkipped() {
+        isSkipped = true;
     }
 
     boolean repeatsReport() {
@@ -239,7 +244,9 @@ final class Transition<P> {
                 otherFailures,
                 plans,
                 standingBranches.toStored(),
-                compensatedFailure());
+                compensatedFailure(),
+                (isSkipped || before.currentDecisions().isSkipped())
+                        && main.progress().step().equals(main.previous().step()));
     }
 
     /** An undo replaces the failure of a detour, but a compensation that has begun must keep its body. */
@@ -483,6 +490,7 @@ final class Transition<P> {
         }
         if (action instanceof StepAction.StartBranches start
                 && start.keys().size()
+                                + standingBranches.countOutside(main.progress().step(), start.keys())
                                 + flow.fanOuts().values().stream()
                                         .mapToInt(other -> other.keys().size())
                                         .sum()

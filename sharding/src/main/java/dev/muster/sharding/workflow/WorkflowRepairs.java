@@ -7,9 +7,9 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.behavior.StepResults.Result;
 import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.saga.NextStep;
 import dev.muster.sharding.saga.ParentLink;
 import dev.muster.sharding.saga.Saga;
-import dev.muster.sharding.saga.SagaHistory;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
 import dev.muster.sharding.saga.StepGraph;
@@ -97,9 +97,14 @@ public final class WorkflowRepairs<P> {
         }
         LOG.info("Workflow {} is skipping step [{}] on request", context.name(), step);
         saga.addHistoryEntry(
-                SagaHistory.SKIP_REQUESTED + " for [" + step + "]"
+                "skip requested for [" + step + "]"
                         + (target == null ? "" : target.isEmpty() ? " to the end" : " to [" + target + "]"),
                 context.nowMillis());
+        transition.onSkipped();
+        if (target != null && leavesStepForLater(target)) {
+            saga.onSkippedForNow(target, context.nowMillis());
+            return transition.toWrite().thenReply(context::statusOf);
+        }
         if (target != null) {
             saga.nameTarget(target, context.nowMillis());
         }
@@ -109,6 +114,18 @@ public final class WorkflowRepairs<P> {
             skipped.forEach(this::skip);
         }
         return transition.toWrite().thenReply(context::statusOf);
+    }
+
+    /** A skip to a reminder or a correction does not stand in for the step, if that has had no effect. */
+    private boolean leavesStepForLater(String target) {
+        StepGraph graph = context.definition().graph();
+        StepDefinition<P, ?> step = transition.main().definition();
+        return step != null
+                && !progress.isBetweenSteps()
+                && !target.equals(StepGraph.END)
+                && !graph.targetsAfterSuccess(step.name()).contains(target)
+                && graph.canReach(target, step.name())
+                && ((step.waitsForSignal() && !progress.isUnclear()) || !mayHaveRun(transition.main()));
     }
 
     private @Nullable String findProblemWithTarget(String step, @Nullable String target) {
@@ -123,11 +140,12 @@ public final class WorkflowRepairs<P> {
         if (!step.equals(progress.step())) {
             return "a branch has no next step";
         }
-        if (!progress.isBetweenSteps() && (progress.phase() != SagaPhase.RUNNING || !saga.canContinue())) {
+        boolean completes = progress.isBetweenSteps() && target.equals(StepGraph.END);
+        if (!completes && (progress.phase() != SagaPhase.RUNNING || !saga.canContinue())) {
             return "it is being undone, so no step can follow";
         }
-        if (transition.hasActiveBranches() && saga.isFailing()) {
-            return "the step has failed, and takes its failure transition once its branches are resolved";
+        if (transition.hasActiveBranches() && (saga.isFailing() || !context.isStepMissing(progress))) {
+            return "its branches decide how it ends; skip those that are stuck without a target";
         }
         if (target.equals(StepGraph.END)) {
             return null;
@@ -142,7 +160,16 @@ public final class WorkflowRepairs<P> {
         return isOwnStep || saga.isCompletedForGood(target) ? "[" + target + "] cannot run a second time" : null;
     }
 
+    /** Later conditions may depend on a result that the plan will lack, so they prove nothing about the end. */
+    private void giveUpResult(StepRun<P> run) {
+        StepDefinition<P, ?> step = run.definition();
+        if (step == null || step.hasKeepFunction()) {
+            saga.setLookahead(NextStep::at);
+        }
+    }
+
     private void skip(StepRun<P> run) {
+        giveUpResult(run);
         if (mayHaveRun(run)) {
             run.saga().onStepSucceeded(run.progress().turn(), context.nowMillis());
             return;
@@ -204,6 +231,7 @@ public final class WorkflowRepairs<P> {
                 if (result != null && result.rejectionReason() == null) {
                     transition.keep(run, result.value());
                 }
+                giveUpResult(run);
                 run.saga().failAfterStepSucceeded(cause, reason, context.nowMillis());
             }
         }

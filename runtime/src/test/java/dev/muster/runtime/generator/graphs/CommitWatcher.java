@@ -1,6 +1,5 @@
 package dev.muster.runtime.generator.graphs;
 
-import dev.muster.runtime.generator.PlannedFailure;
 import dev.muster.runtime.generator.graphs.Graph.Release;
 import dev.muster.runtime.generator.graphs.Graph.Step;
 import dev.muster.runtime.generator.graphs.GraphWorkflow.Plan;
@@ -158,7 +157,7 @@ final class CommitWatcher {
                     failure,
                     run);
         }
-        if (run.needsTarget() && !run.progress().trouble().contains(PlannedFailure.class.getName())) {
+        if (run.needsTarget()) {
             ledger.count(GraphPath.NEXT_STEP_LEFT_OPEN);
             ledger.require(
                     run.releases.size() > 1

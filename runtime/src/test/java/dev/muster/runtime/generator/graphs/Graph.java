@@ -189,19 +189,6 @@ record Graph(
         return targets.isEmpty() ? List.of(usual) : List.copyOf(targets);
     }
 
-    /** Returns whether a step can be reached again after it has succeeded. */
-    boolean canSucceedTwice(Release release, Step step) {
-        List<String> reached = new ArrayList<>(targetsAfterSuccess(release, step));
-        for (int index = 0; index < reached.size(); index++) {
-            Step next = find(release, reached.get(index));
-            if (next != null && reached.indexOf(next.name) == index) {
-                reached.addAll(targetsAfterSuccess(release, next));
-                reached.addAll(next.detours.values());
-            }
-        }
-        return reached.contains(step.name);
-    }
-
     static String successorOf(List<Step> steps, Step step) {
         int index = steps.indexOf(step) + 1;
         if (step.next != null) {

@@ -217,9 +217,9 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
         return ledger.holdsCondition(subject);
     }
 
-    private Plan countPass(Plan plan, Step counter) {
+    private static Plan countPass(Plan plan, Step counter) {
         int round = plan.round() + (counter.beginsRound ? 1 : 0);
-        ledger.runOf(plan).roundsByPass.put(plan.pass() + 1, round);
+
         return new Plan(plan.run(), plan.level(), plan.pass() + 1, round, plan.trail(), plan.lines());
     }
 

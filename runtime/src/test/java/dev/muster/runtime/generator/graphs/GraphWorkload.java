@@ -119,6 +119,9 @@ final class GraphWorkload {
             for (Run run : unfinishedRuns()) {
                 if (run.needsTarget()) {
                     operator.nameNextStep(run);
+                } else if (attempt > 8 && run.progress().trouble().contains("has no undo")) {
+                    operator.skip(
+                            run); // The compensation began while its branch was missing, and no release declares it.
                 } else if (retries && isStuck(run)) {
                     operator.retry(run);
                 }

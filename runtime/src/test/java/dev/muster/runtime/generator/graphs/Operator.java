@@ -57,6 +57,11 @@ record Operator(ApplicationKit app, SimulatedCluster cluster, Ledger ledger, Dic
         }
     }
 
+    void skip(Run run) {
+        String step = run.progress().step();
+        repair(run, new Run.Repair(true, step, null), Workflow.skip(step), GraphPath.OPERATOR_SKIPPED_STEP);
+    }
+
     void retry(Run run) {
         send(run, Workflow.retry()).thenRun(() -> ledger.count(GraphPath.OPERATOR_RETRIED));
     }

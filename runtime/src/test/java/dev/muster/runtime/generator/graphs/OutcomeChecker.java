@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /**
  * Checks the effects that one finished run has left. An undone run must have compensated all that it can. For a
@@ -253,16 +254,24 @@ final class OutcomeChecker {
     }
 
     private boolean standsUntil(Operation operation, int pass) {
-        boolean isOncePerRound = releases().stream().allMatch(release -> {
-            Step step = run.graph.find(release, operation.step.name);
-            return step == null || run.graph.canSucceedTwice(release, step);
-        });
+
         boolean stands = operation.task.kind() != Kind.CHILD
                 && operation.isInEffect()
                 && operation.pass < pass
-                && (!isOncePerRound || run.roundsByPass.get(pass) == operation.round);
+                && operation.step.shape != Shape.SINGLE
+                && IntStream.range(operation.pass, pass)
+                        .noneMatch(earlier -> hasTakenFullEffect(operation.step, earlier));
         ledger.countIf(stands, GraphPath.EFFECT_STOOD_THROUGH_RETRY);
         return stands;
+    }
+
+    /** After such a pass, the next one must run every branch again. */
+    private boolean hasTakenFullEffect(Step step, int pass) {
+        List<Operation> operations = run.operations.stream()
+                .filter(operation -> operation.step.name.equals(step.name) && operation.pass == pass)
+                .toList();
+        return operations.size() == Math.max(step.tasks.size(), step.items.size())
+                && operations.stream().allMatch(Operation::isInEffect);
     }
 
     private boolean mayHaveFailed(Step step, int pass, Cause cause) {

@@ -2,17 +2,14 @@ package dev.muster.runtime.generator.graphs;
 
 import dev.muster.runtime.generator.graphs.Graph.Release;
 import dev.muster.runtime.generator.graphs.GraphWorkflow.Plan;
-import dev.muster.sharding.saga.FanOutState;
 import dev.muster.sharding.saga.SagaPhase;
 import dev.muster.sharding.saga.SagaProgress;
 import dev.muster.sharding.saga.WorkflowState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 /** One run of a generated workflow, as of its latest commit. A child is named after the operation that starts it. */
@@ -43,8 +40,6 @@ final class Run {
     boolean isUndoRequested;
     boolean hasFailed;
     int callCount;
-
-    final Map<Integer, Integer> roundsByPass = new HashMap<>();
 
     /**
      * A request of an operator.
@@ -97,14 +92,8 @@ final class Run {
         return progress().isStuck() && progress().trouble().contains("name the next step");
     }
 
-    /** Returns the progress of the current step or, if it has branches, of each of them. */
     List<SagaProgress> activities() {
-        FanOutState fanOut = state.activeFanOut();
-        return fanOut == null
-                ? List.of(progress())
-                : fanOut.active().stream()
-                        .map(FanOutState.ActiveBranch::progress)
-                        .toList();
+        return state.activities().toList();
     }
 
     @Override
