@@ -244,15 +244,27 @@ final class Model {
                 entity.marks);
     }
 
+    /** Returns whether the parked request that started a pipe has been resent and has started another. */
+    private boolean isStartedAgain(Input pipe) {
+        return pipe.cause != null
+                && pipe.cause.isDeferred
+                && inputs.stream()
+                        .skip(pipe.number)
+                        .anyMatch(other -> other.channel == Channel.PIPE
+                                && other.startedBy != pipe.startedBy
+                                && other.cause != null
+                                && other.cause.isDeferred
+                                && other.cause.input.equals(pipe.cause.input));
+    }
+
     /** Checks that an input may reach its handler now, and decides what the handler does. */
     Attempt beginAttempt(Address address, Input input, Ledger state, Object instance) {
         EntityModel entity = entity(address);
         require(input.target.equals(address), "An input must reach its own entity", input, address);
         requireCurrent(entity, state);
         requireDeliverable(entity, input);
-        boolean mayOutliveInstance = input.channel == Channel.PIPE
-                && input.number >= entity.lastActivationPipe
-                && (input.cause == null || !input.cause.isDeferred);
+        boolean mayOutliveInstance =
+                input.channel == Channel.PIPE && input.number >= entity.lastActivationPipe && !isStartedAgain(input);
         require(
                 input.startedBy == null || input.startedBy == instance || mayOutliveInstance,
                 "A timer, or a pipe that is started again, must end with its instance",

@@ -175,6 +175,10 @@ final class Route {
                         visit.isInLoop(),
                         visit.wasConditionFalse())
                 : visit);
+        if (isMissing(step) && current != null && current.exit() == Exit.JUMP && next.equals(current.next())) {
+            // The missing step may have closed a loop that the workflow had entered in the middle.
+            graph.stepsAhead(next).forEach(this::forgetRoundFrom);
+        }
         if (isTargetNamed) {
             // A jump back to a step that was missed does not begin a new round.
             from = isMissing(step) || graph.allTargets(step).contains(next) ? step : START;
@@ -207,12 +211,7 @@ final class Route {
         String from = source;
         String next = firstTarget;
         while (!next.equals(StepGraph.END)) {
-            if (graph.closesLoop(from, next)) {
-                forgetRoundFrom(next);
-                Set<String> body = graph.loopBody(from, next);
-                visits.removeIf(visit -> body.contains(visit.step())
-                        && (visit.exit() == Exit.FAILURE || graph.isRepeatable(visit.step())));
-            }
+            beginRoundIfLoop(from, next);
             int index = indexOf(next);
             if (index < 0) {
                 break;
@@ -235,6 +234,16 @@ final class Route {
             }
         }
         return NextStep.at(next);
+    }
+
+    /** Removes the visits of a loop if the given edge closes it. */
+    void beginRoundIfLoop(String from, String next) {
+        if (graph.closesLoop(from, next)) {
+            forgetRoundFrom(next);
+            Set<String> body = graph.loopBody(from, next);
+            visits.removeIf(visit ->
+                    body.contains(visit.step()) && (visit.exit() == Exit.FAILURE || graph.isRepeatable(visit.step())));
+        }
     }
 
     private static NextStep changedLoop(String step) {

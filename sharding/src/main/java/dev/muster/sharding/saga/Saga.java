@@ -488,6 +488,9 @@ public final class Saga {
         StepPolicy policy = graph.find(step);
         String detour = policy == null ? null : policy.edges().detours().get(cause);
         flow = flow.withDetour(detour);
+        if (detour != null) {
+            route.beginRoundIfLoop(step, detour); // A release may remove this edge before the step is resolved.
+        }
         abortReason = detour == null ? normalizeReason(reason) : "";
         history = history.withFailure(new SagaHistory.Failure(cause, step, normalizeReason(reason)));
         addHistoryEntry(describe(cause) + ": " + normalizeReason(reason), nowMillis);

@@ -104,7 +104,9 @@ public final class WorkflowReminders<P> {
         } else if (next.awaited() == AwaitedInput.VALUE && action instanceof AwaitSignal) {
             return Duration.ofMillis(Math.max(MIN_SIGNAL_RECHECK_MILLIS, (nowMillis - next.sinceMillis()) / 4));
         } else if (next.failures() > 0 && (next.failures() != previous.failures() || next.turn() != previous.turn())) {
-            return Duration.ofMillis(run.saga().backoffMillis());
+            Duration backoff = Duration.ofMillis(run.saga().backoffMillis());
+            // A shard that starts finds an interrupted call by its early wake-up, even if its step has been missing.
+            return next.awaited() == AwaitedInput.CALL ? Collections.min(List.of(backoff, CALL_TIMEOUT)) : backoff;
         } else if (next.isStuck() && next.awaited() == AwaitedInput.ANSWER && !next.hasUnstoredResult()) {
             return Duration.ofMillis(
                     Math.max(MIN_STUCK_RENEWAL_MILLIS, run.saga().backoffMillis()));

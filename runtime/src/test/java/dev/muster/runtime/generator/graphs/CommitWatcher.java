@@ -162,10 +162,7 @@ final class CommitWatcher {
             ledger.require(
                     run.releases.size() > 1
                             && (run.graph.change() == Change.REORDER
-                                    || run.graph.find(
-                                                    Release.FIRST,
-                                                    run.progress().step())
-                                            .isWayBack
+                                    || run.graph.changesExitOfLoop()
                                     || run.graph.change() == Change.RETIRE_LOOP),
                     "Only a release that moves a step or ends a loop may leave the next step open",
                     run);

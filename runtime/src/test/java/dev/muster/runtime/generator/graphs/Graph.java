@@ -169,6 +169,16 @@ record Graph(
         return release == Release.FIRST ? steps : nextSteps;
     }
 
+    /** Returns whether the change alters a step that can leave a loop, which may be a loop in only one release. */
+    boolean changesExitOfLoop() {
+        Step step = steps.get(changedIndex);
+        return List.of(Change.REMOVE, Change.RETIRE, Change.REPLACE_WAIT, Change.DROP_DEADLINE)
+                        .contains(change)
+                && step.isInLoop
+                && !step.isWayBack
+                && !step.explicitTargets().isEmpty();
+    }
+
     boolean isChanged(String step, Change kind) {
         return change == kind && step.equals(steps.get(changedIndex).name);
     }

@@ -92,7 +92,10 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
         for (int type = 0; type < GraphGenerator.FIRST_SHARED_SIGNAL + 3; type++) {
             int candidate = type;
             if (graph.stepsOf(release).stream().noneMatch(step -> step.signals.containsKey(candidate))) {
-                on(signalClass(type), signal -> reject("no step waits for it"));
+                on(signalClass(type), signal -> {
+                    ledger.handledSignals.add(((Signal) signal).number());
+                    return reject("no step waits for it");
+                });
             }
         }
         if (graph.acceptsSignalsBeforeStart()) {

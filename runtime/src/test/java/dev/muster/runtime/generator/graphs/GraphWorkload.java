@@ -391,7 +391,11 @@ final class GraphWorkload {
                         .contains(run.graph.change());
         for (SentSignal signal : signals) {
             if (signal.workflowId.equals(run.id) && step.signals.containsKey(signal.type)) {
-                ledger.require(!signal.isAcknowledged, "An acknowledged signal must not be lost", signal, run);
+                ledger.require(
+                        !signal.isAcknowledged || ledger.handledSignals.contains(signals.indexOf(signal)),
+                        "An acknowledged signal must not be lost",
+                        signal,
+                        run);
                 ledger.require(
                         !signal.isRejected || signal.run == null || !wasAlwaysAhead,
                         "A signal that is still needed must not be rejected",

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,6 +21,9 @@ import java.util.Set;
 
 /** Records what the generated workflows do to the outside world, and checks each action as it arrives. */
 final class Ledger {
+    /** The signals that have reached an ordinary handler, because the running release had no step for them. */
+    final Set<Integer> handledSignals = new HashSet<>();
+
     private final long seed;
     private final Severity severity;
     private final Map<String, String> bodies = new HashMap<>();
@@ -187,7 +191,8 @@ final class Ledger {
     void onEvaluated(Operation operation) {
         Run run = operation.run;
         SagaProgress stored = run.progress();
-        if (!operation.isEvaluated && run.id != null) {
+        // The function of a branch that stands is evaluated only to compare its requests. onEffect checks that.
+        if (!operation.isEvaluated && run.id != null && !standsInRound(operation)) {
             boolean isLeavingStep = run.state.flowOrEmpty().detour() != null
                     && stored.step().equals(operation.step.name)
                     && run.plan().pass() == operation.pass;
@@ -252,14 +257,16 @@ final class Ledger {
         }
     }
 
+    private static boolean standsInRound(Operation operation) {
+        return operation.run.operations.stream()
+                .anyMatch(other ->
+                        other.path().equals(operation.path()) && other.round == operation.round && other.isInEffect());
+    }
+
     void onEffect(Operation operation) {
         require(operation.effectNumber == 0, "A step must take effect only once in a pass", operation);
         require(
-                operation.run.isOverriddenAt(operation.path())
-                        || operation.run.operations.stream()
-                                .noneMatch(other -> other.path().equals(operation.path())
-                                        && other.round == operation.round
-                                        && other.isInEffect()),
+                operation.run.isOverriddenAt(operation.path()) || !standsInRound(operation),
                 "An effect that stands must not be repeated",
                 operation,
                 operation.run);

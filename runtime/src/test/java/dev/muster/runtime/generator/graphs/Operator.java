@@ -30,8 +30,7 @@ record Operator(ApplicationKit app, SimulatedCluster cluster, Ledger ledger, Dic
         if (choice == 0) {
             retry(run);
         } else if (choice <= 2) {
-            run.isUndoRequested = true;
-            repair(run, new Run.Repair(false, "", null), Workflow.undo("planned"), GraphPath.OPERATOR_UNDID);
+            undo(run);
         } else if (choice == 3) {
             repair(
                     run,
@@ -62,12 +61,21 @@ record Operator(ApplicationKit app, SimulatedCluster cluster, Ledger ledger, Dic
         repair(run, new Run.Repair(true, step, null), Workflow.skip(step), GraphPath.OPERATOR_SKIPPED_STEP);
     }
 
+    private void undo(Run run) {
+        run.isUndoRequested = true;
+        repair(run, new Run.Repair(false, "", null), Workflow.undo("planned"), GraphPath.OPERATOR_UNDID);
+    }
+
     void retry(Run run) {
         send(run, Workflow.retry()).thenRun(() -> ledger.count(GraphPath.OPERATOR_RETRIED));
     }
 
     /** Names the step that the first release would have run next, so this excuses nothing. */
     void nameNextStep(Run run) {
+        if (run.graph.changesExitOfLoop()) {
+            undo(run); // Neither release has a path that continues this run.
+            return;
+        }
         List<Step> steps = run.graph.steps();
         String current = run.progress().step();
         String target = Graph.successorOf(steps, run.graph.find(Release.FIRST, current));

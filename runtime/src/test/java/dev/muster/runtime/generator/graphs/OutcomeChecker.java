@@ -180,7 +180,15 @@ final class OutcomeChecker {
         }
         String visit = Ledger.visitOf(run.name, step, pass);
         boolean isConditionFalse = step.isRetired || (step.isConditional && !ledger.holdsCondition(visit));
-        int explained = from.explained() + (observedVisits.contains(visit) && !isConditionFalse ? 1 : 0);
+        // A step can be retired between two attempts, as long as none may have had an effect.
+        boolean mayHaveArrived = !isConditionFalse
+                || (step.isRetired
+                        && !kept.containsKey(visit)
+                        && run.operations.stream()
+                                .noneMatch(operation -> operation.step.name.equals(step.name)
+                                        && operation.pass == pass
+                                        && (operation.effectNumber > 0 || operation.failedAttempts == 0)));
+        int explained = from.explained() + (observedVisits.contains(visit) && mayHaveArrived ? 1 : 0);
         if (isConditionFalse) {
             reach(from, new Position(usual, pass, explained), GraphPath.CONDITION_FALSE);
         } else {
