@@ -13,6 +13,7 @@ import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -121,7 +122,10 @@ final class Shop implements NodeSetup {
 
     static void writeToken() {
         try {
-            Files.writeString(TOKEN, "0123456789abcdef0123456789abcdef\n");
+            // Tests in other JVMs read the file at the same time.
+            Path next = Files.createTempFile(TOKEN.getParent(), "token", "");
+            Files.writeString(next, "0123456789abcdef0123456789abcdef\n");
+            Files.move(next, TOKEN, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
