@@ -33,6 +33,7 @@ class MutableStateTest {
             Node.named("mutable")
                     .entity(Log.class, Log::new, EntitySettings.defaults().withSnapshotEvery(2))
                     .entity(Sheet.class, Sheet::new)
+                    .entity(Cart.class, Cart::new)
                     .settings(Map.of("muster.once.most", 1)),
             1);
     private final EntityRef<Log> log = app.entity(Log.class, "l");
@@ -85,6 +86,28 @@ class MutableStateTest {
         }
     }
 
+    static final class Cart extends EventSourcedEntity<Cart, Lines, Cart.Doubled> {
+        record Doubled(List<String> lines) {}
+
+        record Repeat() implements Request<Cart, Integer> {}
+
+        Cart() {
+            super(new Lines(new ArrayList<>(List.of("tea"))));
+            on(
+                    Repeat.class,
+                    repeat -> persist(new Doubled(state().all()))
+                            .thenReply(lines -> lines.all().size()));
+        }
+
+        @Override
+        protected Lines apply(Lines lines, Doubled event) {
+            lines.all().clear();
+            lines.all().addAll(event.lines());
+            lines.all().addAll(event.lines());
+            return lines;
+        }
+    }
+
     /** The previous release of {@link Log}, which cannot read the reply {@code HIGH}. */
     @Wire("Log")
     @SuppressWarnings("SameNameButDifferent") // Both releases use the same names.
@@ -129,6 +152,11 @@ class MutableStateTest {
     @AfterEach
     void close() {
         app.close();
+    }
+
+    @Test
+    void an_event_that_shares_a_list_with_the_state_is_applied_as_it_is_stored() {
+        assertThat(app.entity(Cart.class, "c").await(new Cart.Repeat())).isEqualTo(2);
     }
 
     @Test

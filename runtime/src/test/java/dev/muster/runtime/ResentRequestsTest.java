@@ -51,6 +51,8 @@ class ResentRequestsTest {
         int runs;
         boolean rejectsOnPassivation;
         boolean hasHeartbeat;
+        boolean hasExpiry;
+        boolean restartsPipeByTimer;
         boolean pipesOnActivation;
     }
 
@@ -79,6 +81,8 @@ class ResentRequestsTest {
         record Notify(int messages, boolean replacesWaiting) implements Request<Till, Void> {}
 
         record AwaitCount(int count) implements Request<Till, Integer> {}
+
+        record CloseIfUnchanged(int count) implements Request<Till, Void> {}
 
         record Pipe() implements Request<Till, Void> {}
 
@@ -134,6 +138,13 @@ class ResentRequestsTest {
                 }
                 return write.thenDone();
             });
+            on(CloseIfUnchanged.class, close -> {
+                if (state() != close.count()) {
+                    return reject("changed");
+                }
+                waiting.rejectAll("closed");
+                return forget().thenDone();
+            });
             on(Count.class, count -> reply(count.items().size()));
             onReply(Park.class, (park, reply) -> save(state() + reply).thenDone());
         }
@@ -157,6 +168,12 @@ class ResentRequestsTest {
         protected void onActivate() {
             if (doubles.hasHeartbeat) {
                 timers().every("heartbeat", SLOW, new End(Ending.READ));
+            }
+            if (doubles.hasExpiry) {
+                timers().after("expiry", SLOW, new End(Ending.READ));
+            }
+            if (doubles.restartsPipeByTimer) {
+                timers().after("restart", Duration.ofMillis(1), new Pipe());
             }
             if (doubles.pipesOnActivation) {
                 pipe(doubles.bank, paid -> new End(Ending.WRITE));
@@ -458,6 +475,59 @@ class ResentRequestsTest {
         till.tell(new Till.Notify(1, true));
 
         assertThat(app.await(reply)).isEqualTo(2);
+    }
+
+    @Test
+    void a_running_call_is_not_repeated_because_a_postponed_handler_has_refused() {
+        CompletionStage<Integer> reply = till.once("k").ask(new Till.Charge());
+        till.tell(new Till.Send(Ending.WRITE, false));
+        assertThatThrownBy(() -> till.await(new Till.CloseIfUnchanged(0))).isInstanceOf(RequestRejected.class);
+
+        app.advance(SLOW);
+        doubles.bank.complete(true);
+
+        assertThat(app.await(reply)).isEqualTo(7);
+        assertThat(doubles.runs).as("runs of Charge and Block").isEqualTo(2);
+    }
+
+    @Test
+    void an_erasure_waits_for_the_call_of_a_parked_request() {
+        CompletionStage<Integer> reply = till.once("k").ask(new Till.Charge());
+        CompletionStage<Integer> erasure = till.ask(new Till.End(Ending.ERASE), SLOW);
+        app.advance(Duration.ofSeconds(7));
+
+        doubles.bank.complete(true);
+
+        assertThat(app.await(reply)).isEqualTo(7);
+        assertThat(app.await(erasure)).isOne();
+        assertThat(doubles.runs).isOne();
+    }
+
+    @Test
+    void a_pipe_result_survives_an_unrelated_timer_of_on_activate_and_a_later_pipe() {
+        doubles.hasExpiry = true;
+        till.await(new Till.Pipe());
+        till.tell(new Till.End(Ending.THROW));
+        till.await(new Till.Pipe());
+
+        doubles.bank.complete(true);
+        app.advance(Duration.ofSeconds(1));
+
+        assertThat(app.state(Till.class, "t")).isEqualTo(2);
+    }
+
+    @Test
+    void one_pipe_result_arrives_if_a_timer_of_on_activate_restarts_the_work() {
+        till.await(new Till.Pipe());
+        doubles.restartsPipeByTimer = true;
+        till.tell(new Till.End(Ending.THROW));
+        app.advance(Duration.ofSeconds(1));
+        doubles.restartsPipeByTimer = false;
+
+        doubles.bank.complete(true);
+        app.settle();
+
+        assertThat(app.state(Till.class, "t")).isEqualTo(1);
     }
 
     @Test

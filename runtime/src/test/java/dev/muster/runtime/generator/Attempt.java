@@ -33,6 +33,9 @@ final class Attempt {
     /** Whether the handler has deferred its reply. */
     boolean isDeferred;
 
+    /** Whether a pipe, and not a timer, leads to the deferred reply. */
+    boolean isAwaitingPipe;
+
     /** Whether a later handler has given the deferred reply. */
     boolean isAnswered;
 

@@ -3,33 +3,55 @@ package dev.muster.runtime.generator;
 import dev.muster.runtime.generator.Action.Outcome;
 import dev.muster.runtime.generator.Action.Site;
 import dev.muster.runtime.generator.Input.Channel;
+import dev.muster.sharding.InjectedFault;
+import dev.muster.sharding.simulation.FaultInjector;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
 
 /** Decides whether something in the scenario explains that a handler runs again. */
 final class Causes {
     /** How long a fault can still affect new work: a delayed message arrives, or a node comes back. */
     private static final Duration AFTERMATH = Duration.ofSeconds(30);
 
+    /** These faults take no entity out of memory, so a copy still finds the request in progress or its reply. */
+    private static final Set<InjectedFault> MESSAGE_FAULTS = EnumSet.of(
+            InjectedFault.DELAY,
+            InjectedFault.LOST_REQUEST,
+            InjectedFault.LOST_REPLY,
+            InjectedFault.REDELIVERY,
+            InjectedFault.LOST_CALL_RESULT);
+
     private final Model model;
     private int injectedFaults;
     private Instant lastFault = Instant.MIN;
+    private Instant lastRestart = Instant.MIN;
 
     Causes(Model model) {
         this.model = model;
     }
 
-    /** Records a restart, a release or an injected fault. */
+    /** Records a restart or a release. */
     void onFault() {
         lastFault = model.now();
+        lastRestart = lastFault;
     }
 
     void pollInjectedFaults() {
-        int count = model.cluster().faults().injected().size();
-        if (count > injectedFaults) {
-            injectedFaults = count;
-            onFault();
+        List<FaultInjector.Strike> strikes = model.cluster().faults().injected();
+        for (; injectedFaults < strikes.size(); injectedFaults++) {
+            lastFault = model.now();
+            if (!MESSAGE_FAULTS.contains(strikes.get(injectedFaults).kind())) {
+                lastRestart = lastFault;
+            }
         }
+    }
+
+    private boolean hasRestartSince(Instant time) {
+        pollInjectedFaults();
+        return lastRestart.plus(AFTERMATH).isAfter(time);
     }
 
     boolean hasFaultSince(Instant time) {
@@ -51,16 +73,17 @@ final class Causes {
             case ASK -> isParked && (mayBeEvicted() || (previous.isAnswered && model.has(Feature.FULL_OUTBOX)));
             case TELL, TIMER, PIPE -> false;
             case ONCE ->
-                hasFaultSince(previous.time)
+                hasRestartSince(previous.time)
                         || ((previous.isDoomed()
                                         || next.generation > previous.generation
                                         || (isParked && mayBeEvicted()))
-                                && ++input.repeatsByCaller < input.calls);
+                                && (hasFaultSince(previous.time) || ++input.repeatsByCaller < input.calls));
             case MESSAGE, STEP, CONSUMER, RESPONSE, REMINDER ->
                 previous.isDoomed()
                         || (input.isCompensation && previous.outcome == Outcome.REJECT)
                         || (input.isRepeating && previous.isCommitted)
-                        || hasFaultSince(previous.time)
+                        || hasRestartSince(previous.time)
+                        || (next.generation > previous.generation && hasFaultSince(previous.time))
                         || hasLostErasureReply(previous);
         };
     }
@@ -75,12 +98,13 @@ final class Causes {
                 && (attempt.outcome == Outcome.ERASE || (attempt.outcome == Outcome.WRITE && sends && hasSmallOutbox));
     }
 
-    /** A parked request is sent again if its entity moves, restarts or is erased. */
+    /** A parked request is sent again if its entity moves or restarts. An erasure has to wait for its pipe. */
     private boolean mayHaveLeftMemory(Attempt parked) {
         EntityModel entity = model.entity(parked.input.target);
-        return hasFaultSince(parked.time)
+        boolean delaysErasure = parked.input.channel.storesReply() && parked.isAwaitingPipe && !parked.isAnswered;
+        return hasRestartSince(parked.time)
                 || !entity.lastFailure.isBefore(parked.time)
-                || entity.generation > parked.generation;
+                || (entity.generation > parked.generation && !delaysErasure);
     }
 
     private boolean mayBeEvicted() {

@@ -92,6 +92,7 @@ final class Interpreter {
         Input completion = work.isPiped()
                 ? startPipe(attempt, work.delay(), work.action())
                 : startTimer(attempt, work.delay(), work.action());
+        attempt.isAwaitingPipe = work.isPiped();
         completion.repliesAfterCommit = work.repliesAfterCommit();
         completion.deferredReply = () -> {
             attempt.isAnswered = true;

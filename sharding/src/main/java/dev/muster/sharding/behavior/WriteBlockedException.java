@@ -13,7 +13,7 @@ public final class WriteBlockedException extends RuntimeException {
     private final transient BooleanSupplier canRetry;
     private final boolean isErasure;
 
-    WriteBlockedException(String reason, boolean isErasure, BooleanSupplier canRetry) {
+    public WriteBlockedException(String reason, boolean isErasure, BooleanSupplier canRetry) {
         super(reason, null, false, false);
         this.isErasure = isErasure;
         this.canRetry = canRetry;

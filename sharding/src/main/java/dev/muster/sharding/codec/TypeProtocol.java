@@ -29,6 +29,7 @@ public final class TypeProtocol {
     private final RequestTypes requests;
     private final Set<Class<?>> immutableRequests = new HashSet<>();
     private final Set<Class<?>> requestsWithImmutableReply = new HashSet<>();
+    private final Set<Class<?>> mutableEvents = new HashSet<>();
     private boolean hasMutableState;
     private final VersionedCodec events;
     private final VersionedCodec states;
@@ -343,6 +344,19 @@ public final class TypeProtocol {
         return hasMutableState;
     }
 
+    /**
+     * Replaces the events that could share a collection with the state by copies. Changing the state in place would
+     * otherwise change such an event while it is applied, and a replay would give another result.
+     */
+    public List<Object> detachFromState(List<Object> newEvents) {
+        return !hasMutableState || mutableEvents.isEmpty()
+                ? newEvents
+                : newEvents.stream()
+                        .map(event ->
+                                mutableEvents.contains(event.getClass()) ? decodeEvent(encodeEvent(event)) : event)
+                        .toList();
+    }
+
     public EncodedValue encodeEvent(Object event) {
         return events.encodeCurrent(WireNames.nameOf(event.getClass()), event);
     }
@@ -494,6 +508,9 @@ public final class TypeProtocol {
             events.addCurrent(WireNames.nameOf(event), type);
             protocolLines.add(withVersion(name + " event " + WireNames.nameOf(event), type)
                     + describer.describeComponents(type, WireNames.displayName(event)));
+            if (!SchemaDescriber.isDeeplyImmutable(type)) {
+                mutableEvents.add(event);
+            }
         }
         addState(resolveStateType(EventSourcedEntity.class, entityClass), describer);
         if (applyVersion > 1) { // version 1 has no line, so that existing protocol hashes do not change

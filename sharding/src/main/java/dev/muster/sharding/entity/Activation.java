@@ -112,11 +112,14 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
     /** Whether {@code onPassivate} has run, and the instance remains only to store the replies that it gave. */
     private boolean isPassivated;
 
-    /** Increases whenever the pending pipes become obsolete; see {@link Piped#isObsolete}. */
-    private int pipeEpoch;
+    /** The number of the current or latest instance. */
+    private int instanceNumber;
 
-    /** The number of instances that have started a pipe for a parked request. */
-    private int parkedPipeEpoch;
+    /** The pipes of instances with a lower number are obsolete; see {@link Piped#isObsolete}. */
+    private int firstInstanceWithPipes;
+
+    /** The same for the pipes of parked requests only. */
+    private int firstInstanceWithParkedPipes;
 
     private enum State {
         INACTIVE,
@@ -563,23 +566,25 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
 
     void onErasureStarted() {
         state = State.ERASING;
-        pipeEpoch++; // An erasure that fails counts too, because it may have committed.
+        firstInstanceWithPipes = instanceNumber + 1; // An erasure that fails counts too, because it may have committed.
     }
 
-    void advancePipeEpoch() {
-        pipeEpoch++;
+    int instanceNumber() {
+        return instanceNumber;
     }
 
-    int advanceParkedPipeEpoch() {
-        return ++parkedPipeEpoch;
+    /** Drops the results of the pipes that earlier instances have started, or only of those for parked requests. */
+    void dropEarlierPipes(boolean isParkedOnly) {
+        if (isParkedOnly) {
+            firstInstanceWithParkedPipes = instanceNumber;
+        } else {
+            firstInstanceWithPipes = instanceNumber;
+        }
     }
 
-    int parkedPipeEpoch() {
-        return parkedPipeEpoch;
-    }
-
-    int pipeEpoch() {
-        return pipeEpoch;
+    boolean isPipeDropped(int startingInstance, boolean isParked) {
+        return startingInstance < firstInstanceWithPipes
+                || (isParked && startingInstance < firstInstanceWithParkedPipes);
     }
 
     /** Answers the other copies of a keyed request with its outcome. Call this before replying. */
@@ -745,6 +750,7 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
             return onStartFailed(thrown);
         }
         instance = created;
+        instanceNumber++;
         if (storage == EntityStorage.NONE) {
             return activate();
         }

@@ -81,14 +81,16 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     /** Whether the latest input was an outbox message, a reply to one, or a reminder. These have their own backoff. */
     private boolean isHandlingStoredWork;
 
-    /** Whether the outputs that are being performed end with a deferred reply. */
-    private boolean isDeferringReply;
+    /** Not null while the outputs that are being performed start something and end with a deferred reply. */
+    private @Nullable ParkedCalls callsOfDeferredReply;
 
-    /** Whether the next pipe may come from a repeating timer that restarts the work of an earlier instance. */
-    private boolean mayRestartPipes;
+    /** Whether {@code onActivate} has started a timer, whose handler may restart the pipes of an earlier instance. */
+    private boolean mayRestartPipesByTimer;
 
-    /** Is 0 until this instance starts a pipe for a parked request. */
-    private int parkedPipeEpoch;
+    /** The same for a message, which may be a tell to the entity itself. */
+    private boolean mayRestartPipesByTell;
+
+    private boolean hasStartedParkedPipe;
 
     EntityInstance(Activation activation, LocalEntities entities, EntityStorage storage) {
         this.entities = entities;
@@ -426,7 +428,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
                 }
                 deferredReplies.add(output.replies(), delivery, requestTypeOf(delivery));
             } else {
-                getOrCreateParked().add(id, output.replies(), delivery, requestTypeOf(delivery));
+                getOrCreateParked().add(id, output.replies(), delivery, requestTypeOf(delivery), callsOfDeferredReply);
             }
         }
         finishCurrentInput();
@@ -489,40 +491,50 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     @Override
     public void onPipe(BehaviorOutput.Pipe output) {
-        if (mayRestartPipes) {
-            mayRestartPipes = false;
-            activation.advancePipeEpoch();
+        if ((mayRestartPipesByTimer && currentInput instanceof TimerFired)
+                || (mayRestartPipesByTell
+                        && isHandlingAskOrTell()
+                        && currentReplyTo().isOneWay())) {
+            mayRestartPipesByTimer = false;
+            mayRestartPipesByTell = false;
+            activation.dropEarlierPipes(false);
         }
         Duration resendInterval = null;
-        if (isDeferringReply && !currentReplyTo().isOneWay()) {
-            parkedPipeEpoch = parkedPipeEpoch == 0 ? activation.advanceParkedPipeEpoch() : parkedPipeEpoch;
+        if (callsOfDeferredReply != null && !currentReplyTo().isOneWay()) {
+            hasStartedParkedPipe = true;
+            activation.dropEarlierPipes(true);
             resendInterval =
                     isHandlingAskOrTell() ? RecentOutcomes.CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL;
         }
-        new NodePipeSink(this, activation, entities, activation.pipeEpoch(), resendInterval, observation.beginPipe())
+        ParkedCalls calls = currentInput instanceof Piped piped ? piped.sink().calls() : callsOfDeferredReply;
+        new NodePipeSink(
+                        this,
+                        activation,
+                        entities,
+                        activation.instanceNumber(),
+                        resendInterval,
+                        calls,
+                        observation.beginPipe())
                 .start(output);
     }
 
     /**
-     * Makes earlier pipes obsolete if the outputs of {@code onActivate} may restart their work. The handler of a
-     * repeating timer has to check the state each time, so earlier results remain valid until a new pipe starts.
+     * Makes earlier pipes obsolete if {@code onActivate} has started a pipe. A timer or a message may have nothing to do
+     * with them, so their results remain valid until its handler starts one.
      */
     void onActivated(List<BehaviorOutput> started) {
         for (BehaviorOutput output : started) {
-            if (output instanceof BehaviorOutput.Repeat) {
-                mayRestartPipes = true;
-            } else {
-                activation.advancePipeEpoch();
+            if (output instanceof BehaviorOutput.Pipe) {
+                activation.dropEarlierPipes(false);
             }
+            mayRestartPipesByTimer |=
+                    output instanceof BehaviorOutput.Schedule || output instanceof BehaviorOutput.Repeat;
+            mayRestartPipesByTell |= output instanceof BehaviorOutput.Send;
         }
     }
 
     boolean mayHavePipeForParkedRequest() {
-        return parkedPipeEpoch != 0 && behavior.hasPendingPipes() && parked != null && parked.isAwaited();
-    }
-
-    int parkedPipeEpoch() {
-        return parkedPipeEpoch;
+        return hasStartedParkedPipe && behavior.hasPendingPipes() && parked != null && parked.isAwaited();
     }
 
     @Override
@@ -580,14 +592,19 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
                         || currentInput instanceof MessageRelay.SendOutcome
                         || currentInput instanceof RepairCommand;
         if (parked != null) {
-            parked.onHandlerReturned(currentInput);
+            BehaviorOutput effect = outputs.get(outputs.size() - 1);
+            parked.onHandlerReturned(
+                    currentInput, effect instanceof BehaviorOutput.Persist || effect instanceof BehaviorOutput.Save);
         }
         performOutputs(outputs);
     }
 
     /** Performs the outputs. Any write is encoded first, so that no output has been performed if encoding fails. */
     private void performOutputs(List<BehaviorOutput> outputs) {
-        isDeferringReply = outputs.get(outputs.size() - 1) instanceof BehaviorOutput.DeferReply;
+        callsOfDeferredReply =
+                outputs.size() > 1 && outputs.get(outputs.size() - 1) instanceof BehaviorOutput.DeferReply
+                        ? new ParkedCalls()
+                        : null;
         try {
             encodedWrite = WriteEncoder.encode(
                     outputs.get(outputs.size() - 1),

@@ -121,6 +121,7 @@ final class InputDispatcher {
             return;
         }
         if (instance.hasLease()) {
+            piped.sink().onResultArrived();
             List<BehaviorOutput> outputs = instance.observeHandler(
                     Piped.class, piped.trace(), () -> instance.behavior().receivePiped(piped.request()));
             instance.performInternalInput(piped, outputs);

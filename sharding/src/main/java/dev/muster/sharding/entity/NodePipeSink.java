@@ -13,21 +13,33 @@ import org.jspecify.annotations.Nullable;
  * Puts the result of a pipe into the entity's mailbox.
  *
  * @param instance the instance that started the pipe
- * @param epoch the activation's pipe epoch at that time
+ * @param instanceNumber the number of that instance in its activation
  * @param resendInterval the time within which the parked request that started it is resent; null if there is none
+ * @param calls the pipes of that parked request; null if there is none
  * @param span covers the wait for the pipe; null if it is not traced
  */
 record NodePipeSink(
         EntityInstance instance,
         Activation activation,
         LocalEntities entities,
-        int epoch,
+        int instanceNumber,
         @Nullable Duration resendInterval,
+        @Nullable ParkedCalls calls,
         @Nullable ObservedActivity span)
         implements PipeSink {
 
     void start(BehaviorOutput.Pipe pipe) {
+        if (calls != null) {
+            calls.onStarted(this);
+        }
         runInSpan(() -> pipe.source().accept(this)); // A workflow calls its service here.
+    }
+
+    /** Is called on the entity's thread, before the result is handled. */
+    void onResultArrived() {
+        if (calls != null) {
+            calls.onResultArrived(this);
+        }
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.muster.sharding.entity;
 import dev.muster.sharding.behavior.DeferredReplyQueue;
 import dev.muster.sharding.behavior.DeliveryTracker;
 import dev.muster.sharding.behavior.EntityBehavior;
+import dev.muster.sharding.behavior.WriteBlockedException;
 import dev.muster.sharding.codec.WireNames;
 import dev.muster.sharding.delivery.DeliveryEntry;
 import dev.muster.sharding.delivery.DeliveryEntry.HandledMessage;
@@ -66,8 +67,20 @@ final class ParkedRequests {
         this.typeContext = typeContext;
     }
 
-    void add(KeyedRequestId id, DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
-        queue.addKeyed(register(new Parked(id, queue, delivery.key(), requestType), delivery));
+    /**
+     * Parks a request.
+     *
+     * @param calls null if its handler has started no pipe, timer or message
+     */
+    void add(
+            KeyedRequestId id,
+            DeferredReplyQueue queue,
+            RequestDelivery delivery,
+            Class<?> requestType,
+            @Nullable ParkedCalls calls) {
+        Parked parked = new Parked(id, queue, delivery.key(), requestType);
+        parked.calls = calls;
+        queue.addKeyed(register(parked, delivery));
     }
 
     /** Parks a request with the reply that an earlier instance gave, so that the next write stores it. */
@@ -115,8 +128,7 @@ final class ParkedRequests {
         } else {
             delivery.replyTo().replyEncoded(refusal);
         }
-        if (requeued.containsKey(parked) && (parked.hasHandlerRunAgain || isLongAgo(parked.requeuedNanos))) {
-            // The postponed handler has not replied again. It may have dropped its reference to the queue.
+        if (requeued.containsKey(parked) && parked.canBeHandledAnew()) {
             parked.returnForRetry("has discarded the write that its reply depended on");
         }
         return true;
@@ -134,6 +146,19 @@ final class ParkedRequests {
 
     private boolean isLongAgo(long nanos) {
         return activation.platform().nanoTime() - nanos > KeyedRequestId.MAX_RESEND_INTERVAL.toNanos();
+    }
+
+    /** Throws if an erasure would drop the result of a running call, so that the next copy would repeat the call. */
+    void requireErasable() {
+        if (hasUnansweredCall()) {
+            throw new WriteBlockedException(
+                    "a parked request is waiting for its pipe", true, () -> !hasUnansweredCall());
+        }
+    }
+
+    private boolean hasUnansweredCall() {
+        return isAwaited()
+                && bySource.values().stream().anyMatch(parked -> parked.isCalling() && !answered.contains(parked));
     }
 
     boolean hasRepliesToStore() {
@@ -186,19 +211,19 @@ final class ParkedRequests {
     void onEffectsDiscarded(@Nullable Object input) {
         inWrite.clear();
         answered.stream().filter(parked -> !parked.isReleased).toList().forEach(parked -> parked.requeue(input));
-        setHandlerRunAgain(input, false);
+        setRewritten(input, false);
     }
 
     /** Is called after each handler, before its outputs are performed or discarded. */
-    void onHandlerReturned(@Nullable Object input) {
-        setHandlerRunAgain(input, true);
+    void onHandlerReturned(@Nullable Object input, boolean isWriting) {
+        setRewritten(input, isWriting);
     }
 
-    private void setHandlerRunAgain(@Nullable Object input, boolean hasRunAgain) {
+    private void setRewritten(@Nullable Object input, boolean isRewritten) {
         Object identity = requeued.isEmpty() ? null : identityOf(input);
         requeued.forEach((parked, postponed) -> {
             if (identity != null && identity.equals(postponed)) {
-                parked.hasHandlerRunAgain = hasRunAgain;
+                parked.isRewritten = isRewritten;
             }
         });
     }
@@ -231,7 +256,11 @@ final class ParkedRequests {
         private @Nullable EncodedReply encodedReply;
         private boolean isReleased;
         private boolean isStored;
-        private boolean hasHandlerRunAgain;
+        private @Nullable ParkedCalls calls;
+
+        /** Whether the postponed handler that had replied has run again, and has written without replying. */
+        private boolean isRewritten;
+
         private long requeuedNanos;
 
         /** Whether the sender has discarded this message. Its reply must not replace a later one in the inbox. */
@@ -310,10 +339,22 @@ final class ParkedRequests {
             }
         }
 
+        boolean isCalling() {
+            return calls != null && calls.isAnyRunning();
+        }
+
+        /**
+         * Returns whether to give up on a reply that was taken back, because the postponed handler may have dropped its
+         * reference to the queue. If the request has started work, the mere passing of time is not enough.
+         */
+        boolean canBeHandledAnew() {
+            return isRewritten ? !isCalling() : calls == null && isLongAgo(requeuedNanos);
+        }
+
         void requeue(@Nullable Object input) {
             answered.remove(this);
             requeued.put(this, identityOf(input));
-            hasHandlerRunAgain = false;
+            isRewritten = false;
             requeuedNanos = activation.platform().nanoTime();
             queue.addKeyed(this);
         }

@@ -13,10 +13,7 @@ record Piped(NodePipeSink sink, Supplier<Object> request, String trace, boolean 
      * erased or the work may be started again: by {@code onActivate}, or by the new pipe of a parked request.
      */
     boolean isObsolete() {
-        return sink.epoch() != sink.activation().pipeEpoch()
-                || (sink.resendInterval() != null
-                        && sink.instance().parkedPipeEpoch()
-                                != sink.activation().parkedPipeEpoch());
+        return sink.activation().isPipeDropped(sink.instanceNumber(), sink.resendInterval() != null);
     }
 
     /** Postpones a result whose parked request may be about to start the work again, and returns whether it did. */

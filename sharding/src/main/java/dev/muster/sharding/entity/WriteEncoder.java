@@ -41,7 +41,8 @@ final class WriteEncoder {
         EntityBehavior behavior = instance.behavior();
         if (effect instanceof BehaviorOutput.Persist persist) {
             List<Object> events = rollout.roundTripEvents(protocol, persist.events());
-            List<Object> toApply = events.equals(persist.events()) ? persist.events() : events;
+            List<Object> toApply =
+                    events.equals(persist.events()) ? protocol.detachFromState(persist.events()) : events;
             return storage.persist(
                     events, () -> prepareDeliveryChanges(typeContext, instance, observation, isFromCaller, toApply));
         }
@@ -67,6 +68,10 @@ final class WriteEncoder {
         if (effect instanceof BehaviorOutput.Erase
                 && tracker != null
                 && typeContext.environment().waitsForOutbox()) {
+            ParkedRequests parked = instance.parkedIfPresent();
+            if (parked != null) {
+                parked.requireErasable();
+            }
             tracker.requireErasable();
         }
         return null;
