@@ -15,7 +15,7 @@ import java.util.Set;
 enum ResponseOrigin {
     /** The response has the {@code Muster-Response} header. */
     NODE,
-    /** The response has the two standard headers that nodes of every version send. */
+    /** The response has the two standard headers that nodes of every version send, but that a gateway may add too. */
     EARLIER_NODE,
     /** A gateway has created the response, or has removed the node's headers. */
     UNMARKED;
@@ -33,7 +33,9 @@ enum ResponseOrigin {
     /** Returns whether a response is recognizably the entity's reply. */
     static boolean isReply(Exchange.Response response, Target target) {
         if (response.status() == 204) {
-            return response.origin() != UNMARKED;
+            // An earlier node that Spring serves has no other mark, but sends this status only for a Void reply.
+            return response.origin() == NODE
+                    || (response.origin() == EARLIER_NODE && target.json().replyShape() == ValueShape.Scalar.VOID);
         }
         return response.isJson() && (response.origin() == NODE || matchesReplyType(response, target));
     }
@@ -44,8 +46,8 @@ enum ResponseOrigin {
         }
         JsonNode document = Failure.parseJson(response.body());
         boolean isMarked = response.origin() == EARLIER_NODE;
-        if (isMarked && !document.isObject()) {
-            return !document.isMissingNode();
+        if (isMarked && document.isNull()) {
+            return true;
         }
         try {
             Object reply = target.readReply(response.body());

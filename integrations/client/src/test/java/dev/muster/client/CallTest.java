@@ -90,7 +90,7 @@ class CallTest extends FakeServerFixture {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"{}", "{\"message\":\"sorry\"}", "<html>", ""})
+    @ValueSource(strings = {"{}", "{\"message\":\"sorry\"}", "<html>", "", "\"sorry\"", "[]", "true"})
     void the_json_of_a_proxy_is_not_a_reply(String body) throws Exception {
         for (String headers : List.of("", EARLIER_HEADERS)) {
             MusterClient client = closeLater(builder(server(respond(200, "application/json" + headers, body))
@@ -113,6 +113,13 @@ class CallTest extends FakeServerFixture {
 
         assertThat(failureOf(counter.ask(new Counter.Reset()))).isInstanceOf(AskTimeout.class);
         assertThat(failureOf(counter.ask(new Counter.Reset()))).isNull();
+    }
+
+    @Test
+    void an_empty_response_with_standard_headers_is_not_the_reply_to_a_request_that_returns_a_value() throws Exception {
+        FakeServer proxy = server(respond(204, "text/plain" + EARLIER_HEADERS, ""));
+
+        assertThat(failureOf(counter(proxy.url()).ask(ADD))).isInstanceOf(AskTimeout.class);
     }
 
     @Test

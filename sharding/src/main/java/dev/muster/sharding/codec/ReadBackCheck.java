@@ -14,7 +14,6 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -35,8 +34,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The decoder puts elements into collections of the declared type, and passes components to constructors. Either can
  * lose data: a comparator or an identity set keeps elements apart that the new collection merges, and a constructor may
  * reject or alter what it has produced itself. This class performs these two steps in memory, which is much cheaper
- * than decoding because it shares all strings and numbers with the original. Constructors get copies or read-only views
- * of collections, so that they do not change the original.
+ * than decoding because it shares all strings and numbers with the original.
+ *
+ * <p>Constructors first get read-only collections. A constructor that keeps such an argument has not changed it, so
+ * nothing needs to be compared. If a constructor throws, the check is repeated with mutable copies, as the decoder
+ * would pass them, and the results are compared with the original.
  */
 final class ReadBackCheck {
     // Values within these bounds are certainly within the limits of the parser.
@@ -47,6 +49,8 @@ final class ReadBackCheck {
     private static final Copier SHARED = (value, pass) -> value;
 
     private static final Set<Class<?>> IMMUTABLE_CLASSES = Set.copyOf(List.of(
+            List.of().getClass(),
+            List.of(1).getClass(),
             Set.of().getClass(),
             Set.of(1).getClass(),
             Map.of().getClass(),
@@ -55,6 +59,9 @@ final class ReadBackCheck {
             Set.of(HashSet.class, LinkedHashSet.class, HashMap.class, LinkedHashMap.class);
 
     private final Copier root;
+
+    /** Whether a constructor is known to modify its arguments, so that a pass with read-only ones is futile. */
+    private volatile boolean needsMutableCopies;
 
     /** Indicates that a value would lose data. The message contains no part of the value. */
     static final class DataLossException extends Exception {
@@ -72,8 +79,25 @@ final class ReadBackCheck {
 
     /** The state of one check. */
     private static final class Pass {
+        private final boolean isReadOnly;
         private int depth;
         private boolean isNearLimit;
+
+        /** The number of objects built so far that a constructor can modify in place. */
+        private int mutableParts;
+
+        Pass(boolean isReadOnly) {
+            this.isReadOnly = isReadOnly;
+        }
+
+        /** Returns the form in which a constructor gets a new collection or map. */
+        Object expose(Object container) {
+            if (!isReadOnly) {
+                mutableParts++;
+                return container;
+            }
+            return readOnlyViewOf(container);
+        }
 
         @Nullable
         Object copy(Copier copier, @Nullable Object value) throws DataLossException, ReflectiveOperationException {
@@ -97,10 +121,24 @@ final class ReadBackCheck {
      * is close to a limit of the parser or because user code has thrown.
      */
     boolean isCertainlyReadable(@Nullable Object value) throws DataLossException {
-        Pass pass = new Pass();
+        if (!needsMutableCopies) {
+            Pass pass = new Pass(true);
+            if (completes(pass, value)) {
+                return !pass.isNearLimit;
+            }
+        }
+        Pass pass = new Pass(false);
+        if (!completes(pass, value)) {
+            return false;
+        }
+        needsMutableCopies = true;
+        return !pass.isNearLimit;
+    }
+
+    private boolean completes(Pass pass, @Nullable Object value) throws DataLossException {
         try {
             pass.copy(root, value);
-            return !pass.isNearLimit;
+            return true;
         } catch (ReflectiveOperationException | RuntimeException thrown) {
             return false;
         }
@@ -155,6 +193,7 @@ final class ReadBackCheck {
         int length = Array.getLength(array);
         Object copy = Array.newInstance(declared.getComponentType(), length);
         System.arraycopy(array, 0, copy, 0, length);
+        pass.mutableParts++;
         for (int index = 0; content != SHARED && index < length; index++) {
             Array.set(copy, index, pass.copy(content, Array.get(array, index)));
         }
@@ -163,7 +202,7 @@ final class ReadBackCheck {
 
     private static Object copyCollection(Class<?> declared, Collection<?> elements, Copier content, Pass pass)
             throws DataLossException, ReflectiveOperationException {
-        Object view = content == SHARED ? findView(declared, elements) : null;
+        Object view = pass.isReadOnly && content == SHARED ? findView(declared, elements) : null;
         if (view != null) {
             return view;
         }
@@ -180,12 +219,12 @@ final class ReadBackCheck {
                 throw duplicateIn(declared);
             }
         }
-        return copy;
+        return pass.expose(copy);
     }
 
     private static Object copyMap(Class<?> declared, Map<?, ?> map, Copier content, boolean canShareValues, Pass pass)
             throws DataLossException, ReflectiveOperationException {
-        Object view = canShareValues ? findView(declared, map) : null;
+        Object view = pass.isReadOnly && canShareValues ? findView(declared, map) : null;
         if (view != null) {
             for (Map.Entry<?, ?> entry : map.entrySet()) {
                 pass.isNearLimit |= isLongKey(entry.getKey());
@@ -203,26 +242,37 @@ final class ReadBackCheck {
                 throw duplicateIn(declared);
             }
         }
-        return copy;
+        return pass.expose(copy);
     }
 
     /**
-     * Returns a read-only view of a set or map with immutable keys if it compares them as the decoded one will, which
-     * saves the copy. Returns null otherwise.
+     * Returns a read-only view of a list, or of a set or map that compares its immutable keys as the decoded one will,
+     * which saves the copy. Returns null otherwise.
      */
     private static @Nullable Object findView(Class<?> declared, Object container) {
-        if (container instanceof SortedSet<?> set) {
-            return declared == SortedSet.class && set.comparator() == null
-                    ? Collections.unmodifiableSortedSet(set)
-                    : null;
+        if (IMMUTABLE_CLASSES.contains(container.getClass())) {
+            return container;
+        } else if (container instanceof SortedSet<?> set) {
+            return declared == SortedSet.class && set.comparator() == null ? readOnlyViewOf(set) : null;
         } else if (container instanceof SortedMap<?, ?> map) {
-            return map.comparator() == null ? Collections.unmodifiableSortedMap(map) : null;
-        } else if (HASH_CLASSES.contains(container.getClass())) {
-            return container instanceof Set<?> set
-                    ? Collections.unmodifiableSet(set)
-                    : Collections.unmodifiableMap((Map<?, ?>) container);
+            return map.comparator() == null ? readOnlyViewOf(map) : null;
         }
-        return IMMUTABLE_CLASSES.contains(container.getClass()) ? container : null;
+        return container instanceof List || HASH_CLASSES.contains(container.getClass())
+                ? readOnlyViewOf(container)
+                : null;
+    }
+
+    private static Object readOnlyViewOf(Object container) {
+        if (container instanceof List<?> list) {
+            return Collections.unmodifiableList(list);
+        } else if (container instanceof SortedSet<?> set) {
+            return Collections.unmodifiableSortedSet(set);
+        } else if (container instanceof Set<?> set) {
+            return Collections.unmodifiableSet(set);
+        } else if (container instanceof SortedMap<?, ?> map) {
+            return Collections.unmodifiableSortedMap(map);
+        }
+        return Collections.unmodifiableMap((Map<?, ?>) container);
     }
 
     private static boolean isLongKey(Object key) {
@@ -269,62 +319,45 @@ final class ReadBackCheck {
 
         @Override
         public Object copy(Object value, Pass pass) throws DataLossException, ReflectiveOperationException {
+            return copy(value, pass, true);
+        }
+
+        private Object copy(Object value, Pass pass, boolean mayReorder)
+                throws DataLossException, ReflectiveOperationException {
+            int mutablePartsBefore = pass.mutableParts;
             @Nullable Object[] arguments = new Object[components.size()];
             for (int index = 0; index < arguments.length; index++) {
                 arguments[index] =
                         pass.copy(copiers.get(index), components.get(index).readValue(value));
             }
+            boolean areArgumentsReadOnly = pass.mutableParts == mutablePartsBefore;
             Object copy = constructor == null
                     ? KotlinClass.of(type).create(arguments, new BitSet())
                     : constructor.newInstance(arguments);
+            boolean isReordered = false;
             for (int index = 0; index < arguments.length; index++) {
                 Component component = components.get(index);
-                // A constructor may also have added to or removed from the collection that it was given.
-                boolean isResized = arguments[index] instanceof Collection<?> given
-                        && component.readValue(value) instanceof Collection<?> original
-                        && given.size() != original.size();
-                if (isResized || !hasSameContent(arguments[index], component.readValue(copy))) {
-                    throw new DataLossException(WireNames.displayName(type) + " changes its component "
-                            + component.name()
-                            + " each time it is constructed; move that to a factory method");
+                Object before = areArgumentsReadOnly ? arguments[index] : component.readValue(value);
+                Object after = component.readValue(copy);
+                if (component.isMutable()
+                        || (after != arguments[index] && copiers.get(index) != SHARED && mayBeMutable(after))) {
+                    pass.mutableParts++;
+                }
+                if (!ContentEquality.ORDERED.test(before, after)) {
+                    if (!mayReorder || !ContentEquality.UNORDERED.test(before, after)) {
+                        throw new DataLossException(WireNames.displayName(type) + " changes its component "
+                                + component.name()
+                                + " each time it is constructed; move that to a factory method");
+                    }
+                    isReordered = true;
                 }
             }
-            return copy;
+            // A constructor may sort a list that was modified in place, if the new order then stays.
+            return isReordered ? copy(copy, pass, false) : copy;
         }
-    }
 
-    /** Is more lenient than {@code equals}, because a constructor may copy arrays and reorder collections. */
-    private static boolean hasSameContent(@Nullable Object before, @Nullable Object after) {
-        if (Objects.deepEquals(before, after)) {
-            return true;
-        } else if (before instanceof Collection<?> first && after instanceof Collection<?> second) {
-            return first.size() == second.size() && (hasSameSequence(first, second) || hasSameElements(first, second));
-        } else if (before instanceof Map<?, ?> first && after instanceof Map<?, ?> second) {
-            return first.size() == second.size()
-                    && second.entrySet().stream()
-                            .allMatch(entry -> hasSameContent(first.get(entry.getKey()), entry.getValue()));
-        } else if (before instanceof Object[] first && after instanceof Object[] second) {
-            return hasSameContent(Arrays.asList(first), Arrays.asList(second));
-        } else if (before instanceof Optional<?> first && after instanceof Optional<?> second) {
-            return hasSameContent(first.orElse(null), second.orElse(null));
+        private static boolean mayBeMutable(@Nullable Object part) {
+            return part != null && !IMMUTABLE_CLASSES.contains(part.getClass());
         }
-        return before != null
-                && after != null
-                && before.getClass() == after.getClass()
-                && Component.isRecordLike(before.getClass())
-                && Component.listOf(before.getClass()).stream()
-                        .allMatch(component -> hasSameContent(component.readValue(before), component.readValue(after)));
-    }
-
-    private static boolean hasSameSequence(Collection<?> before, Collection<?> after) {
-        Iterator<?> others = after.iterator();
-        return before.stream().allMatch(element -> hasSameContent(element, others.next()));
-    }
-
-    private static boolean hasSameElements(Collection<?> before, Collection<?> after) {
-        Set<?> others = new HashSet<>(after);
-        return before.stream()
-                .allMatch(element ->
-                        others.contains(element) || others.stream().anyMatch(other -> hasSameContent(element, other)));
     }
 }

@@ -136,6 +136,15 @@ public final class TypeCodec {
         return decode(reader(), encoded);
     }
 
+    /** Returns whether the bytes can be decoded to a value other than null, in which every set keeps its elements. */
+    boolean isDecodable(Cbor encoded) {
+        try {
+            return decode(MergeDetector.readerFor(type), encoded) != null;
+        } catch (UnserializableMessage unreadable) {
+            return false;
+        }
+    }
+
     /**
      * Decodes a value without dropping any data, which is required for requests.
      *

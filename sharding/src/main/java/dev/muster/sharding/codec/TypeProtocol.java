@@ -436,6 +436,17 @@ public final class TypeProtocol {
         return (isEventSourced ? events : states).isDecodable(stored);
     }
 
+    /** Returns whether a stored request that this release has can be decoded without merging the elements of a set. */
+    public boolean isDecodableRequest(EncodedValue stored) {
+        return requests.getByWireName(stored).request().isDecodable(stored.cbor());
+    }
+
+    /** Returns the same as {@link #isDecodableRequest} for the stored reply to a request. */
+    public boolean isDecodableReply(EncodedValue request, Cbor reply) {
+        TypeCodec codec = requests.getByWireName(request).reply();
+        return codec.isDecodable(reply) || WireCodec.readTree(reply.bytes()).isNull();
+    }
+
     /** Returns the snapshot schema. The entity type must be event sourced. */
     public SnapshotSchema snapshotSchema() {
         if (snapshotSchema == null) {

@@ -103,11 +103,7 @@ final class VersionedCodec {
     /** Returns whether a stored value can be decoded as its own version. No upcast runs. */
     boolean isDecodable(EncodedValue stored) {
         Version registered = byName.get(stored.name());
-        try {
-            return registered != null && registered.decoder().decode(stored.cbor()) != null;
-        } catch (UnserializableMessage unreadable) {
-            return false;
-        }
+        return registered != null && registered.decoder().isDecodable(stored.cbor());
     }
 
     boolean canDecode(Class<?> type) {

@@ -3,11 +3,11 @@ package dev.muster.sharding.schema;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events or states that one release may have stored, and that another would not read whole. Only the store shows
- * whether they exist.
+ * Events, states, requests or replies that one release may have stored, and that another would not read whole. Only the
+ * store shows whether they exist.
  *
  * @param storedName the name and version under which the affected values are stored; empty if all are affected
- * @param replacement null unless a record has lost one component and gained another
+ * @param replacement null unless a component may have been renamed or moved
  * @param changedType the reader's type for a value that was written as another type; null for any other risk
  */
 public record DataRisk(

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -29,6 +30,11 @@ public final class ReadabilityChecker {
     private final List<DataRisk> risks;
     private final BiPredicate<String, String> isValidText;
 
+    /** Receives each record in the checked value. */
+    private final Consumer<StoredRecord> recordListener;
+
+    private record StoredRecord(String name, Map<String, SchemaType> components, JsonNode value) {}
+
     private enum Mode {
         /** An unknown component was removed, and is ignored. */
         LENIENT,
@@ -44,20 +50,29 @@ public final class ReadabilityChecker {
 
     /** Creates a checker that also rejects the values that a replaced component or a changed type would lose. */
     public ReadabilityChecker(EntitySchema reader, List<DataRisk> risks) {
-        this(reader, Mode.LENIENT, risks, (type, text) -> true);
+        this(reader, Mode.LENIENT, risks, (type, text) -> true, record -> {});
     }
 
     private ReadabilityChecker(
-            EntitySchema reader, Mode mode, List<DataRisk> risks, BiPredicate<String, String> isValidText) {
+            EntitySchema reader,
+            Mode mode,
+            List<DataRisk> risks,
+            BiPredicate<String, String> isValidText,
+            Consumer<StoredRecord> recordListener) {
         this.reader = reader;
         this.mode = mode;
         this.risks = risks;
         this.isValidText = isValidText;
+        this.recordListener = recordListener;
     }
 
     /** Returns a checker that also tests each text against the name of the scalar type that it is read as. */
     public ReadabilityChecker withTextCheck(BiPredicate<String, String> check) {
-        return new ReadabilityChecker(reader, mode, risks, check);
+        return new ReadabilityChecker(reader, mode, risks, check, recordListener);
+    }
+
+    private ReadabilityChecker withMode(Mode next) {
+        return new ReadabilityChecker(reader, next, risks, isValidText, recordListener);
     }
 
     /** Describes the part of a request that makes the release reject it; empty if it accepts the request. */
@@ -66,8 +81,9 @@ public final class ReadabilityChecker {
         String label = "the request " + name + " of " + reader.typeName();
         return requestSchema == null
                 ? Optional.of(label)
-                : new ReadabilityChecker(reader, Mode.REQUEST, List.of(), isValidText)
-                        .checkComponents(requestSchema.components(), request)
+                : withMode(Mode.REQUEST)
+                        .checkWhole(checker -> checker.checkRecord(
+                                EntitySchema.stripVersion(name), requestSchema.components(), request))
                         .map(part -> part + " in " + label);
     }
 
@@ -80,7 +96,7 @@ public final class ReadabilityChecker {
         if (requestSchema == null) {
             return Optional.empty();
         }
-        return checkValue(requestSchema.reply(), reply)
+        return checkWhole(checker -> checker.checkValue(requestSchema.reply(), reply))
                 .map(part -> part + " in the reply to " + requestName + " of " + reader.typeName());
     }
 
@@ -93,7 +109,7 @@ public final class ReadabilityChecker {
         Map<String, SchemaType> components = reader.findReadableEvent(name);
         return components == null
                 ? Optional.of("the event " + name)
-                : checkRecord(EntitySchema.stripVersion(name), components, event);
+                : checkWhole(checker -> checker.checkRecord(EntitySchema.stripVersion(name), components, event));
     }
 
     /**
@@ -103,7 +119,40 @@ public final class ReadabilityChecker {
      */
     public Optional<String> findUnreadableInState(String name, JsonNode state) {
         SchemaType type = reader.findReadableState(name);
-        return type == null ? Optional.of("the state " + name) : checkValue(type, state);
+        return type == null ? Optional.of("the state " + name) : checkWhole(checker -> checker.checkValue(type, state));
+    }
+
+    /** Runs the check of a whole value, and then looks for moved components, which involve two of its records. */
+    private Optional<String> checkWhole(Function<ReadabilityChecker, Optional<String>> check) {
+        List<ComponentReplacement> moves = risks.stream()
+                .flatMap(risk -> Stream.ofNullable(risk.replacement()))
+                .filter(ComponentReplacement::isMove)
+                .toList();
+        if (moves.isEmpty()) {
+            return check.apply(this);
+        }
+        List<StoredRecord> records = new ArrayList<>();
+        return check.apply(new ReadabilityChecker(reader, mode, risks, isValidText, records::add))
+                .or(() -> moves.stream()
+                        .filter(move -> isLostByMove(move, records))
+                        .map(move -> "the component " + move.lost())
+                        .findFirst());
+    }
+
+    /** Nothing is lost if the writer had the component in both records. */
+    private boolean isLostByMove(ComponentReplacement move, List<StoredRecord> records) {
+        String name = move.lost();
+        List<StoredRecord> targets = records.stream()
+                .filter(record -> record.name().equals(move.gainingRecordName())
+                        && record.components().containsKey(name))
+                .toList();
+        SchemaType gained =
+                targets.isEmpty() ? null : targets.get(0).components().get(name);
+        return targets.stream().noneMatch(record -> record.value().has(name))
+                && records.stream()
+                        .filter(record -> record.name().equals(move.recordName())
+                                && !record.components().containsKey(name))
+                        .anyMatch(record -> isLostByRename(record.value().path(name), gained));
     }
 
     private Optional<String> checkComponents(Map<String, SchemaType> components, JsonNode value) {
@@ -143,9 +192,9 @@ public final class ReadabilityChecker {
         if (value.isNull()) {
             return Optional.empty();
         }
-        if (mode == Mode.LENIENT
+        if (mode != Mode.CHANGED_TYPE
                 && risks.stream().anyMatch(risk -> type.toString().equals(risk.changedType()))) {
-            return new ReadabilityChecker(reader, Mode.CHANGED_TYPE, risks, isValidText).checkValue(type, value);
+            return withMode(Mode.CHANGED_TYPE).checkValue(type, value);
         }
         if (type.isByteArray()) {
             if (value.isArray()) {
@@ -164,11 +213,7 @@ public final class ReadabilityChecker {
             if (!(type.isMap() ? value.isObject() : value.isArray() || isCharArray)) {
                 return wrongShape(type.toString());
             }
-            if (type.isSet()
-                    && StreamSupport.stream(value.spliterator(), false)
-                                    .distinct()
-                                    .count()
-                            < value.size()) {
+            if (type.isSet() && ElementIdentity.hasDuplicates(reader, type, value)) {
                 return Optional.of("duplicates in " + type);
             }
             SchemaType element = type.arguments().get(type.arguments().size() - 1);
@@ -220,6 +265,9 @@ public final class ReadabilityChecker {
                             ? Optional.empty()
                             : wrongShape("a key"));
         }
+        if (name.equals("UUID") && ElementIdentity.hasDuplicateKeys(reader, type, map)) {
+            return Optional.of("duplicate keys of " + type);
+        }
         return findFirstProblem(() -> map.fieldNames(), key -> checkValue(type, TextNode.valueOf(key)));
     }
 
@@ -237,6 +285,7 @@ public final class ReadabilityChecker {
                 }
             }
         }
+        recordListener.accept(new StoredRecord(name, components, value));
         for (DataRisk risk : risks) {
             ComponentReplacement replacement = risk.replacement();
             if (replacement != null

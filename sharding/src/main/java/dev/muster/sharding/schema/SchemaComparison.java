@@ -29,6 +29,8 @@ public final class SchemaComparison {
                     + "next version, convert the old one with %s(...), and convert the new one back with "
                     + "%s(...), so that it can be stored before all members run this release";
 
+    private static final String REQUEST_REMEDY = "give the new request a name of its own";
+
     /** The built-in requests that contain a workflow's plan only as its state or its start request does. */
     private static final Set<String> PLAN_COPIES = Set.of("Workflow.AwaitResult", "Workflow.StartChild");
 
@@ -37,6 +39,15 @@ public final class SchemaComparison {
     private final Predicate<String> isExplicitName;
     private final List<DataRisk> findings = new ArrayList<>();
     private final Set<String> visitedTypePairs = new HashSet<>();
+
+    /** The components that the records in the current value have lost or gained. */
+    private final List<ComponentChange> componentChanges = new ArrayList<>();
+
+    /** The reader's types that the current value can contain. */
+    private EntitySchema readerTypes;
+
+    /** Whether the compared types are part of an element that is read into a set. */
+    private boolean isInSet;
 
     /**
      * Whether the reader lacks a written component. That is harmless in an event, but makes the reader reject a
@@ -59,6 +70,7 @@ public final class SchemaComparison {
     public SchemaComparison(EntitySchema writer, EntitySchema reader, Predicate<String> isExplicitName) {
         this.writer = writer;
         this.reader = reader;
+        this.readerTypes = reader;
         this.isExplicitName = isExplicitName;
     }
 
@@ -68,7 +80,6 @@ public final class SchemaComparison {
      */
     public List<Incompatibility> compareStoredData() {
         collectRisks();
-        storedName = null;
         return likelyIncompatibilities();
     }
 
@@ -79,15 +90,34 @@ public final class SchemaComparison {
         return List.copyOf(comparison.findings);
     }
 
-    /** Returns the undeclared replacements in the stored replies to a request. */
-    public static List<DataRisk> findReplacementsInReply(EntitySchema writer, EntitySchema reader, String request) {
-        SchemaComparison comparison = new SchemaComparison(writer, reader, name -> false);
-        comparison.beginStoredValue(request);
-        return comparison.canReadEveryReplyValue(request)
-                ? List.of()
-                : comparison.findings.stream()
-                        .filter(risk -> risk.replacement() != null)
-                        .toList();
+    /** Returns the risks in the stored values of a request; empty if either release lacks the request. */
+    public List<DataRisk> findRisksInRequest(String name) {
+        return findRisksInPendingValue(
+                name,
+                (written, read) -> compareComponents(
+                        new Location("the request " + name, REQUEST_REMEDY),
+                        EntitySchema.stripVersion(name),
+                        written.components(),
+                        read.components()));
+    }
+
+    /** Returns the risks in the stored replies to a request; empty if either release lacks the request. */
+    public List<DataRisk> findRisksInReply(String name) {
+        return findRisksInPendingValue(
+                name,
+                (written, read) -> compareTypes(
+                        new Location("the reply to " + name, REQUEST_REMEDY), written.reply(), read.reply()));
+    }
+
+    private List<DataRisk> findRisksInPendingValue(
+            String name, BiConsumer<EntitySchema.RequestSchema, EntitySchema.RequestSchema> compare) {
+        EntitySchema.RequestSchema written = writer.findReadableRequest(name);
+        EntitySchema.RequestSchema read = reader.findReadableRequest(name);
+        findings.clear();
+        if (written != null && read != null) {
+            compareStoredValue(name, reader, () -> compare.accept(written, read));
+        }
+        return List.copyOf(findings);
     }
 
     private List<Incompatibility> likelyIncompatibilities() {
@@ -97,14 +127,19 @@ public final class SchemaComparison {
                 .toList();
     }
 
-    private void beginStoredValue(String name) {
+    private void compareStoredValue(String name, EntitySchema types, Runnable comparison) {
         storedName = name;
+        readerTypes = types;
+        hasUnreadComponent = false;
         visitedTypePairs.clear();
+        componentChanges.clear();
+        comparison.run();
+        reportMoves();
+        storedName = null;
     }
 
     private void collectRisks() {
         findings.clear();
-        beginStoredValue("");
         if (writer.isPersistent() && (!reader.isPersistent() || writer.isEventSourced() != reader.isEventSourced())) {
             report(
                     DataRisk.Kind.EXCLUSIVE,
@@ -127,16 +162,17 @@ public final class SchemaComparison {
     /** A legacy version is stored only by a downcast, unless it is the reader's current one. */
     private <T> void compareVersions(
             Map<String, T> current, Map<String, T> legacy, Set<String> currentInReader, BiConsumer<String, T> compare) {
-        current.forEach(compare);
+        BiConsumer<String, T> compareStored =
+                (name, form) -> compareStoredValue(name, reader.storedTypes(), () -> compare.accept(name, form));
+        current.forEach(compareStored);
         legacy.forEach((name, form) -> {
             maxKind = currentInReader.contains(name) ? DataRisk.Kind.EXCLUSIVE : DataRisk.Kind.UNLIKELY;
-            compare.accept(name, form);
+            compareStored.accept(name, form);
         });
         maxKind = DataRisk.Kind.EXCLUSIVE;
     }
 
     private void compareEvent(String name, Map<String, SchemaType> components) {
-        beginStoredValue(name);
         Map<String, SchemaType> readable = reader.findReadableEvent(name);
         String baseName = EntitySchema.stripVersion(name);
         if (readable != null) {
@@ -173,7 +209,7 @@ public final class SchemaComparison {
      */
     public List<Incompatibility> compareRequests() {
         forEachCommonRequest((name, written, read) -> compareComponents(
-                new Location("the request " + name, "give the new request a name of its own"),
+                new Location("the request " + name, REQUEST_REMEDY),
                 EntitySchema.stripVersion(name),
                 written.components(),
                 read.components()));
@@ -193,10 +229,8 @@ public final class SchemaComparison {
 
     /** Returns the writer's replies that the reader cannot read, for the requests that both have. */
     public List<Incompatibility> compareReplies() {
-        forEachCommonRequest((name, written, read) -> compareTypes(
-                new Location("the reply to " + name, "give the new request a name of its own"),
-                written.reply(),
-                read.reply()));
+        forEachCommonRequest((name, written, read) ->
+                compareTypes(new Location("the reply to " + name, REQUEST_REMEDY), written.reply(), read.reply()));
         return likelyIncompatibilities();
     }
 
@@ -205,20 +239,10 @@ public final class SchemaComparison {
      * lacks the request.
      */
     public boolean canReadEveryRequestValue(String name) {
-        EntitySchema.RequestSchema written = writer.findReadableRequest(name);
-        EntitySchema.RequestSchema read = reader.findReadableRequest(name);
-        if (written == null || read == null) {
-            return false;
-        }
-        findings.clear();
-        visitedTypePairs.clear();
-        hasUnreadComponent = false;
-        compareComponents(
-                new Location("the request " + name, ""),
-                EntitySchema.stripVersion(name),
-                written.components(),
-                read.components());
-        return findings.isEmpty() && !hasUnreadComponent;
+        return writer.findReadableRequest(name) != null
+                && reader.findReadableRequest(name) != null
+                && findRisksInRequest(name).isEmpty()
+                && !hasUnreadComponent;
     }
 
     /**
@@ -226,14 +250,7 @@ public final class SchemaComparison {
      * lacks the request.
      */
     public boolean canReadEveryReplyValue(String name) {
-        EntitySchema.RequestSchema written = writer.findReadableRequest(name);
-        EntitySchema.RequestSchema read = reader.findReadableRequest(name);
-        findings.clear();
-        visitedTypePairs.clear();
-        if (written != null && read != null) {
-            compareTypes(new Location("the reply to " + name, ""), written.reply(), read.reply());
-        }
-        return findings.isEmpty();
+        return findRisksInReply(name).isEmpty();
     }
 
     private interface RequestComparator {
@@ -253,7 +270,6 @@ public final class SchemaComparison {
     }
 
     private void compareState(String name, SchemaType type) {
-        beginStoredValue(name);
         SchemaType readType = reader.findReadableState(name);
         if (readType != null) {
             compareTypes(new Location("the state", newVersionRemedy(name, "upcastState")), type, readType);
@@ -285,6 +301,9 @@ public final class SchemaComparison {
             Location location, String recordName, Map<String, SchemaType> written, Map<String, SchemaType> read) {
         read.forEach((name, type) -> {
             SchemaType source = written.get(name);
+            if (source == null) {
+                noteChange(new ComponentChange(location, recordName, name, false, maxKind), read.keySet());
+            }
             if (type.isRequired() && (source == null || source.isNullable())) {
                 report(
                         source == null ? Severity.ALL_VALUES : Severity.SOME_VALUES,
@@ -300,8 +319,15 @@ public final class SchemaComparison {
                 compareTypes(location.component(name), type, readType);
             } else {
                 hasUnreadComponent = true;
+                noteChange(new ComponentChange(location, recordName, name, true, maxKind), read.keySet());
+                if (isInSet) {
+                    reportMerge(
+                            location,
+                            location.component(name).description()
+                                    + " is not read, so the elements of a set that differ only in it become one");
+                }
                 read.forEach((gained, gainedType) -> {
-                    ComponentReplacement replacement = new ComponentReplacement(recordName, name, gained);
+                    ComponentReplacement replacement = new ComponentReplacement(recordName, name, recordName, gained);
                     boolean mayBeRename =
                             storedName != null || (gainedType.equals(type) && !isExplicitName.test(gained));
                     if (!written.containsKey(gained) && mayBeRename && !reader.declares(replacement, read.keySet())) {
@@ -310,6 +336,49 @@ public final class SchemaComparison {
                 });
             }
         });
+    }
+
+    /** A component that a record has lost or gained. */
+    private record ComponentChange(
+            Location location, String recordName, String name, boolean isLost, DataRisk.Kind maxKind) {}
+
+    /** Notes a change as one end of a possible move, unless the record declares it. */
+    private void noteChange(ComponentChange change, Set<String> components) {
+        if (!reader.declares(moveBetween(change, change), components)) {
+            componentChanges.add(change);
+        }
+    }
+
+    private static ComponentReplacement moveBetween(ComponentChange from, ComponentChange to) {
+        return new ComponentReplacement(from.recordName(), from.name(), to.recordName(), to.name());
+    }
+
+    /** Reports each component that one record of the current value has lost and another has gained. */
+    private void reportMoves() {
+        for (ComponentChange from : componentChanges) {
+            for (ComponentChange to : componentChanges) {
+                if (from.isLost() && !to.isLost() && from.name().equals(to.name())) {
+                    add(
+                            Collections.min(List.of(from.maxKind(), to.maxKind())),
+                            new Incompatibility(
+                                    Severity.SOME_VALUES,
+                                    from.location().component(from.name()).description() + " is not read, and "
+                                            + to.name() + " is new in " + to.recordName(),
+                                    "to ignore its values, write @Wire(dropped = \"" + from.name() + "\") on "
+                                            + from.recordName() + "; if it was moved, "
+                                            + from.location().remedy()),
+                            moveBetween(from, to),
+                            null);
+                }
+            }
+        }
+    }
+
+    /** Reports that distinct elements may be read as equal ones, which only the stored values can show. */
+    private void reportMerge(Location location, String description) {
+        if (storedName != null) {
+            report(DataRisk.Kind.UNLIKELY, Severity.SOME_VALUES, description, location.remedy());
+        }
     }
 
     private void reportReplacement(Location location, ComponentReplacement replacement) {
@@ -352,22 +421,23 @@ public final class SchemaComparison {
                 reportTypeChange(location, Severity.ALL_VALUES, written, read); // A UUID is stored as 16 bytes.
             }
         } else if (written.isSequence() && read.isSequence()) {
-            if (storedName != null && read.isSet() && !written.isSet()) {
-                report(
-                        DataRisk.Kind.UNLIKELY,
-                        Severity.SOME_VALUES,
+            if (read.isSet() && (!written.isSet() || (read.isSortedSet() && !written.isSortedSet()))) {
+                reportMerge(
+                        location,
                         location.description() + " is written as " + written + " and read as " + read
-                                + ", which drops duplicates",
-                        location.remedy());
+                                + ", which drops duplicates");
             }
+            boolean wasInSet = isInSet;
+            isInSet |= storedName != null && read.isSet();
             compareTypes(location, written.arguments().get(0), read.arguments().get(0));
+            isInSet = wasInSet;
         } else if (written.isMap() && read.isMap()) {
             if (!read.arguments().get(0).name().equals("String")) { // Every key is encoded as text.
                 compareTypes(
                         location, written.arguments().get(0), read.arguments().get(0));
             }
             compareTypes(location, written.arguments().get(1), read.arguments().get(1));
-        } else if (visitedTypePairs.add(maxKind + location.remedy() + written + " " + read)) {
+        } else if (visitedTypePairs.add(maxKind + location.remedy() + written + " " + read + isInSet)) {
             if (storedName != null && (writer.isAmbiguous(written.name()) || reader.isAmbiguous(read.name()))) {
                 compareAmbiguousTypes(location, written, read);
             } else {
@@ -408,7 +478,7 @@ public final class SchemaComparison {
         List<T> sources = variants.apply(writer, written.name());
         List<T> removed = new ArrayList<>(sources);
         removed.removeAll(variants.apply(reader, read.name()));
-        for (T target : variants.apply(reader.storedTypes(), read.name())) {
+        for (T target : variants.apply(readerTypes, read.name())) {
             if (sources.contains(target)) {
                 compare.accept(target, target);
             } else if (!removed.isEmpty()) {
@@ -453,10 +523,12 @@ public final class SchemaComparison {
     /** Runs a comparison on trial, and discards its findings. */
     private int countFindings(Runnable comparison) {
         int before = findings.size();
+        int changesBefore = componentChanges.size();
         Set<String> visited = Set.copyOf(visitedTypePairs);
         comparison.run();
         int count = findings.size() - before;
         findings.subList(before, findings.size()).clear();
+        componentChanges.subList(changesBefore, componentChanges.size()).clear();
         visitedTypePairs.retainAll(visited);
         return count;
     }

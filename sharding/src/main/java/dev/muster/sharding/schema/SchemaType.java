@@ -86,6 +86,10 @@ record SchemaType(String name, List<SchemaType> arguments, Nullability nullabili
         return isSequence() && name.endsWith("Set");
     }
 
+    boolean isSortedSet() {
+        return isSequence() && name.equals("SortedSet");
+    }
+
     boolean isByteArray() {
         return isArray() && arguments.get(0).name().equals("byte");
     }

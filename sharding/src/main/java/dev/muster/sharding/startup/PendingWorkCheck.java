@@ -3,6 +3,7 @@ package dev.muster.sharding.startup;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.bridge.Forwarder;
+import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.ReleaseMismatchException;
 import dev.muster.sharding.codec.TypeProtocol;
@@ -34,8 +35,10 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -47,7 +50,7 @@ import org.slf4j.Logger;
  * Requests are different: any request may be stored, most never are, and a stored one is removed once it has been
  * handled. Comparing the protocols therefore yields only the requests and types that are <em>at risk</em>. If there are
  * none, which is the usual case, nothing is read. Otherwise, the wake-up schedules identify the entities with pending
- * work, and their stored requests are decoded as this release would decode them.
+ * work, and their stored requests and replies are checked like events.
  */
 final class PendingWorkCheck {
     private static final Logger LOG = OneLineLogger.of(PendingWorkCheck.class);
@@ -70,8 +73,8 @@ final class PendingWorkCheck {
     /** The requests that may have stored replies that this release cannot decode, by entity type. */
     private final SortedMap<String, SortedSet<String>> changedReplies = new TreeMap<>();
 
-    /** The records in those replies that have lost one component and gained another. */
-    private final List<DataRisk> replacementsInReplies = new ArrayList<>();
+    private final List<DataRisk> requestRisks = new ArrayList<>();
+    private final List<DataRisk> replyRisks = new ArrayList<>();
 
     /**
      * Compares the protocols, without reading from the store.
@@ -100,14 +103,13 @@ final class PendingWorkCheck {
         SchemaComparison comparison = new SchemaComparison(previous, protocol.schema(), name -> true);
         for (String request : previous.readableRequestNames()) {
             if (!comparison.canReadEveryRequestValue(request)) {
+                requestRisks.addAll(comparison.findRisksInRequest(request));
                 changedRequests
                         .computeIfAbsent(protocol.name(), name -> new TreeSet<>())
                         .add(request);
             }
-            List<DataRisk> replacements =
-                    SchemaComparison.findReplacementsInReply(previous, protocol.schema(), request);
-            replacementsInReplies.addAll(replacements);
-            if (!comparison.canReadEveryReplyValue(request) || !replacements.isEmpty()) {
+            if (!comparison.canReadEveryReplyValue(request)) {
+                replyRisks.addAll(comparison.findRisksInReply(request));
                 changedReplies
                         .computeIfAbsent(protocol.name(), name -> new TreeSet<>())
                         .add(request);
@@ -269,16 +271,29 @@ final class PendingWorkCheck {
         if (protocol == null || !containsRequest(changedRequests, type, request)) {
             return Optional.empty();
         }
+        return findLossInRequest(protocol, request)
+                .map(loss -> description + ", which this release cannot read: " + loss
+                        + ". Keep the record " + request.name()
+                        + " as it was stored, and either handle it or convert it with"
+                        + " upcastRequest(...) in the constructor of " + type
+                        + "; or run the release that stored it until no such request is pending");
+    }
+
+    private Optional<String> findLossInRequest(TypeProtocol protocol, EncodedValue request) {
         try {
             protocol.decodeRequest(request);
-            return Optional.empty();
         } catch (ReleaseMismatchException | UnserializableMessage unreadable) {
-            return Optional.of(description + ", which this release cannot read: " + unreadable.getMessage()
-                    + ". Keep the record " + request.name()
-                    + " as it was stored, and either handle it or convert it with"
-                    + " upcastRequest(...) in the constructor of " + type
-                    + "; or run the release that stored it until no such request is pending");
+            return Optional.of(String.valueOf(unreadable.getMessage()));
         }
+        return findLoss(
+                protocol,
+                request,
+                requestRisks,
+                checker -> checker.findUnreadableInRequest(
+                                        request.name(),
+                                        WireCodec.readTree(request.cbor().bytes()))
+                                .isEmpty()
+                        && protocol.isDecodableRequest(request));
     }
 
     private Optional<String> checkReply(
@@ -287,31 +302,46 @@ final class PendingWorkCheck {
         if (protocol == null || !containsRequest(changedReplies, protocol.name(), message.message())) {
             return Optional.empty();
         }
-        try {
-            return storedReply
-                    .get()
-                    .filter(answer -> answer.status() == ReplyStatus.SUCCESS)
-                    .flatMap(answer -> {
-                        protocol.decodeReply(protocol.requestClass(message.message()), answer.value());
-                        return findReplacement(protocol, message.message().name(), answer)
-                                .map(risk -> description + ", whose stored reply this release cannot read: "
-                                        + risk.incompatibility());
-                    });
-        } catch (UnserializableMessage unreadable) {
-            return Optional.of(description + ", whose stored reply this release cannot read: " + unreadable.getMessage()
-                    + ". Keep the type of the reply, or run the release that stored it until the sender has the reply");
-        }
+        return storedReply
+                .get()
+                .filter(answer -> answer.status() == ReplyStatus.SUCCESS)
+                .flatMap(answer -> findLossInReply(protocol, message.message(), answer.value()))
+                .map(
+                        loss -> description + ", whose stored reply this release cannot read: " + loss
+                                + ". Keep the type of the reply, or run the release that stored it until the sender has the reply");
     }
 
-    private Optional<DataRisk> findReplacement(TypeProtocol protocol, String request, EncodedReply reply) {
-        return replacementsInReplies.stream()
+    private Optional<String> findLossInReply(TypeProtocol protocol, EncodedValue request, Cbor reply) {
+        try {
+            protocol.decodeReply(protocol.requestClass(request), reply);
+        } catch (UnserializableMessage unreadable) {
+            return Optional.of(String.valueOf(unreadable.getMessage()));
+        }
+        return findLoss(
+                protocol,
+                request,
+                replyRisks,
+                checker -> checker.findUnreadableInReply(request.name(), WireCodec.readTree(reply.bytes()))
+                                .isEmpty()
+                        && protocol.isDecodableReply(request, reply));
+    }
+
+    /** Describes the risks for a request or its reply, unless there are none or the stored value is read whole. */
+    private static Optional<String> findLoss(
+            TypeProtocol protocol,
+            EncodedValue request,
+            List<DataRisk> all,
+            Predicate<ReadabilityChecker> isReadWhole) {
+        List<DataRisk> risks = all.stream()
                 .filter(risk -> risk.typeName().equals(protocol.name())
-                        && risk.storedName().equals(request))
-                .filter(risk -> new ReadabilityChecker(protocol.schema(), List.of(risk))
-                        .findUnreadableInReply(
-                                request, WireCodec.readTree(reply.value().bytes()))
-                        .isPresent())
-                .findFirst();
+                        && risk.storedName().equals(request.name()))
+                .toList();
+        return risks.isEmpty() || isReadWhole.test(StoredDataCheck.checkerFor(protocol, risks))
+                ? Optional.empty()
+                : Optional.of(risks.stream()
+                        .map(risk -> risk.incompatibility().toString())
+                        .distinct()
+                        .collect(Collectors.joining(". ")));
     }
 
     private Optional<HandledMessage> findLastHandled(OutboxMessageKey.Origin origin, OutgoingMessage message) {

@@ -131,10 +131,7 @@ public final class StoredDataCheck {
             if (relevant == null) {
                 return Optional.empty();
             }
-            boolean hasChangedType = relevant.stream().anyMatch(risk -> risk.changedType() != null);
-            // The decoder alone is too lenient: it ignores unknown components, and converts between scalar types.
-            ReadabilityChecker checker = new ReadabilityChecker(protocol.schema(), relevant)
-                    .withTextCheck((type, text) -> !hasChangedType || TextValueCodecs.isExactText(type, text));
+            ReadabilityChecker checker = checkerFor(protocol, relevant);
             JsonNode tree = WireCodec.readTree(value.cbor().bytes());
             Optional<String> unreadable = protocol.isEventSourced()
                     ? checker.findUnreadableInEvent(value.name(), tree)
@@ -152,6 +149,13 @@ public final class StoredDataCheck {
             return new EntityName(
                     protocol.name(), persistenceId.substring(protocol.name().length() + 1));
         }
+    }
+
+    /** The decoder alone is too lenient: it ignores unknown components, and converts between scalar types. */
+    static ReadabilityChecker checkerFor(TypeProtocol protocol, List<DataRisk> risks) {
+        boolean hasChangedType = risks.stream().anyMatch(risk -> risk.changedType() != null);
+        return new ReadabilityChecker(protocol.schema(), risks)
+                .withTextCheck((type, text) -> !hasChangedType || TextValueCodecs.isExactText(type, text));
     }
 
     private static String textOf(List<DataRisk> risks) {

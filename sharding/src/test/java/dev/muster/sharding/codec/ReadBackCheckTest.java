@@ -74,6 +74,52 @@ class ReadBackCheckTest {
         }
     }
 
+    record Tags(Set<String> names) implements Value {
+        Tags {
+            names.remove("");
+        }
+    }
+
+    record Pair(Value first, Value second) implements Value {}
+
+    record Gross(List<Long> cents) implements Value {
+        Gross {
+            cents.replaceAll(net -> net * 120 / 100);
+        }
+    }
+
+    record GrossByName(Map<String, Long> cents) implements Value {
+        GrossByName {
+            cents.replaceAll((name, net) -> net * 120 / 100);
+        }
+    }
+
+    @SuppressWarnings("ArrayRecordComponent") // The check compares arrays by content.
+    record GrossArray(long[] cents) implements Value {
+        GrossArray {
+            cents[0] *= 2;
+        }
+    }
+
+    record Lines(List<Long> cents) {
+        Lines {
+            cents = new ArrayList<>(cents);
+        }
+    }
+
+    record GrossLines(Lines lines) implements Value {
+        GrossLines {
+            lines.cents().replaceAll(net -> net * 120 / 100);
+        }
+    }
+
+    record NewestFirst(List<Long> ids) implements Value {
+        NewestFirst {
+            ids = new ArrayList<>(ids);
+            Collections.reverse(ids);
+        }
+    }
+
     private static final TypeCodec CODEC = TypeCodec.of(Nested.class);
 
     @SuppressWarnings("UnusedVariable") // A comparator that treats all keys as distinct ignores them.
@@ -95,6 +141,12 @@ class ReadBackCheckTest {
                 new SortedCounts(repeated),
                 new Counts(Map.of("\u4e2d".repeat(20_000), 1)),
                 new Cents(1),
+                new Pair(new Tags(new HashSet<>(Set.of("a"))), new Groups(identical)),
+                new Gross(new ArrayList<>(List.of(100L))),
+                new GrossByName(new TreeMap<>(Map.of("secret", 100L))),
+                new GrossArray(new long[] {100}),
+                new GrossLines(new Lines(List.of(100L))),
+                new NewestFirst(List.of(1L, 2L)),
                 new WithFee(new ArrayList<>()),
                 invalid);
     }
@@ -108,6 +160,8 @@ class ReadBackCheckTest {
                 new SortedCounts(caseless),
                 new Counts(new IdentityHashMap<>(caseless)),
                 new Counts(null),
+                new Tags(new HashSet<>(Set.of("a", ""))),
+                new Sorted(Map.of("key", new ArrayList<>(List.of(2, 1)))),
                 new Counts(Map.of("k".repeat(20_000), 1)),
                 new Bag(Set.of("a", "b")),
                 new NonEmpty(Arrays.asList("a", null)),
@@ -117,7 +171,7 @@ class ReadBackCheckTest {
     @ParameterizedTest(name = "{index}")
     @MethodSource("lossyValues")
     void refuses_a_value_that_would_not_be_read_back_whole(Value value) {
-        assertThatThrownBy(() -> CODEC.encodeForStorage(nest(value)))
+        assertThatThrownBy(() -> TypeCodec.of(Nested.class).encodeForStorage(nest(value)))
                 .isInstanceOf(UnserializableMessage.class)
                 .hasMessageNotContaining("secret");
     }
@@ -125,7 +179,7 @@ class ReadBackCheckTest {
     @ParameterizedTest(name = "{index}")
     @MethodSource("wholeValues")
     void stores_a_value_that_is_read_back_whole(Value value) {
-        Cbor stored = CODEC.encodeForStorage(nest(value));
+        Cbor stored = TypeCodec.of(Nested.class).encodeForStorage(nest(value));
 
         assertThat(stored).isEqualTo(CODEC.encode(nest(value)));
         assertThat(CODEC.encode(CODEC.decode(stored)).size()).isEqualTo(stored.size());

@@ -7,6 +7,7 @@ import dev.muster.sharding.schema.Incompatibility.Severity;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 class SchemaComparisonTest {
@@ -55,6 +56,25 @@ class SchemaComparisonTest {
                 .satisfies(incompatibility -> assertThat(incompatibility.toString())
                         .contains(
                                 "component mail of the event Joined is not read, and email is new", "@Wire(\"mail\")"));
+    }
+
+    @Test
+    void a_component_that_moves_to_a_sibling_is_a_risk_unless_either_record_declares_it() {
+        EntitySchema writer =
+                schema("event Paid(net: Net, fee: Fee)", "record Net(cents: long)", "record Fee()", "state long");
+        List<String> lines = schema(
+                        "event Paid(net: Net, fee: Fee)", "record Net()", "record Fee(cents: long)", "state long")
+                .lines();
+        Function<List<DeclaredChange>, List<DataRisk>> risks =
+                changes -> SchemaComparison.findRisks(writer, EntitySchema.ofLocalType("Purse", lines, lines, changes));
+
+        assertThat(risks.apply(List.of()))
+                .extracting(DataRisk::replacement)
+                .containsExactly(new ComponentReplacement("Net", "cents", "Fee", "cents"));
+        assertThat(risks.apply(List.of(new DeclaredChange("Net", Set.of(), Set.of("cents"), Set.of()))))
+                .isEmpty();
+        assertThat(risks.apply(List.of(new DeclaredChange("Fee", Set.of("cents"), Set.of(), Set.of("cents")))))
+                .isEmpty();
     }
 
     @Test

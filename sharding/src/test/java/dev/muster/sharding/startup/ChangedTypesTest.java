@@ -15,9 +15,12 @@ import dev.muster.sharding.storage.StoredEvent;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +35,13 @@ class ChangedTypesTest {
 
     record Box<T>(T content) {}
 
+    record Bid(long cents, String by) implements Comparable<Bid> {
+        @Override
+        public int compareTo(Bid other) {
+            return Long.compare(cents, other.cents);
+        }
+    }
+
     static final class Wallet extends EventSourcedEntity<Wallet, Long, Wallet.Paid> {
         @SuppressWarnings("ArrayRecordComponent") // Events are never compared.
         record Paid(
@@ -41,7 +51,9 @@ class ChangedTypesTest {
                 byte[] code,
                 Optional<Long> max,
                 Box<Long> sum,
-                Box<String> note) {}
+                Box<String> note,
+                SortedSet<Bid> bids,
+                Map<UUID, Long> orders) {}
 
         Wallet() {
             super(0L);
@@ -62,6 +74,7 @@ class ChangedTypesTest {
             code  | List<Integer>     | [200]                          | [100]
             limit | Long              | 0                              | null
             sum   | long              | 5                              | null
+            bids  | Set<Bid>          | [{"by": "a"}, {"by": "b"}]     | [{"cents": 1}, {"cents": 2}]
             max   | Box               | {"content": 5}                 | null
             """)
     void refuses_only_the_value_that_would_be_lost(String component, String type, String lost, String kept)
@@ -70,6 +83,18 @@ class ChangedTypesTest {
 
         assertThat(findLoss(contract, component, lost)).get().asString().contains("Wallet [ann]");
         assertThat(findLoss(contract, component, kept)).isEmpty();
+    }
+
+    @Test
+    void refuses_keys_that_are_read_as_the_same_uuid() throws IOException {
+        ReleaseContract contract = contractWith("orders: Map<String, Long>", "Long");
+        String keys = "{\"%s\": 1, \"%s\": 2}";
+        String id = new UUID(10, 11).toString();
+
+        assertThat(findLoss(contract, "orders", keys.formatted(id, id.toUpperCase(Locale.ROOT))))
+                .isPresent();
+        assertThat(findLoss(contract, "orders", keys.formatted(id, new UUID(1, 2))))
+                .isEmpty();
     }
 
     @Test
@@ -87,6 +112,7 @@ class ChangedTypesTest {
                         "family Move = Debit | Money",
                         "record Debit(cents: long)",
                         "record Money(cents: long)",
+                        "record Bid(cents: long, by: String)",
                         "record Box(content: String)",
                         "record Box(content: " + otherBoxContent + ")")
                 .map(line -> "= Wallet " + line)

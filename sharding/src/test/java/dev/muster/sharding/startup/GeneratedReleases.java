@@ -41,7 +41,9 @@ final class GeneratedReleases {
             new Form("Money(Map<Long, More> cents)", "Map.of(5L, More.TWO)", "Map.of(1L << 40, More.ONE)"),
             new Form("Money(java.time.Duration cents)", "java.time.Duration.ofSeconds(5)"),
             new Form("Money(int cents, long amount)", "5, 7"),
-            new Form("Money(int cents, String amount)", "5, \"seven\"", "5, null"),
+            new Form("Money(int cents, String amount)", "5, \"seven\"", "5, null", "6, null"),
+            new Form("Money(int cents, Fee fee)", "5, new Fee(1)", "0, new Fee(1)"),
+            new Form("Money(FeeWithCents fee)", "new FeeWithCents(1, 5)", "new FeeWithCents(1, 0)"),
             new Form("@Wire(\"Cash\") Money(int cents)", "5"));
 
     private static final String SHARED = """
@@ -51,6 +53,8 @@ final class GeneratedReleases {
             enum More { ONE {}, TWO }
             sealed interface Coin {}
             enum Metal implements Coin { GOLD }
+            record Fee(int tax) {}
+            record FeeWithCents(int tax, int cents) {}
             record Box<T>(T content) {}
             """;
 
@@ -86,9 +90,21 @@ final class GeneratedReleases {
                 "record Boxed(Box<Money> box, Box<Boolean> flag) {}",
                 "",
                 "new Boxed(new Box<>(money), new Box<>(true))"),
+        ELEMENT(
+                true,
+                "Held",
+                "record Held(Set<Money> all) {}",
+                "",
+                "new Held(new LinkedHashSet<>(List.of(money, new Money(FIRST))))"),
         RETIRED_EVENT(
                 true, "Next", "record Next(Money money) {}", "upcast(Money.class, Next::new);", "new Next(money)"),
-        STATE(false, "Money", "", "", "money"),
+        /** The record is also part of a request, and its reply. */
+        STATE(
+                false,
+                "Money",
+                "record Pay(Money money) implements Request<SELF, Money> {}",
+                "on(Pay.class, pay -> reply(pay.money()));",
+                "money"),
         STATE_VERSION(
                 false,
                 "Next",
@@ -117,7 +133,7 @@ final class GeneratedReleases {
                     form.declaration().replace("Money(", "record Money(") + " {} " + declarations,
                     isEvent ? "protected Long apply(Long sum, " + stored + " event) { return sum; }" : "",
                     (isEvent ? "super(0L);" : "super((" + stored + ") ((List<?>) VALUES).get(0));") + conversions,
-                    wrapping,
+                    wrapping.replace("FIRST", form.arguments().get(0)),
                     form.arguments().stream()
                             .map(arguments -> "wrap(new Money(" + arguments + "))")
                             .collect(Collectors.joining(", ")));

@@ -4,18 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.codec.Cbor;
 import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.ReleaseMismatchException;
 import dev.muster.sharding.codec.RolloutGuard;
 import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.delivery.DeferredOutboxReply;
+import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.release.ReleaseContract;
+import dev.muster.sharding.request.EncodedReply;
+import dev.muster.sharding.request.EntityName;
 import dev.muster.sharding.schema.DataRisk;
+import dev.muster.sharding.startup.GeneratedReleases.Place;
 import dev.muster.sharding.startup.GeneratedReleases.Release;
 import dev.muster.sharding.storage.StoredEvent;
 import dev.muster.sharding.storage.StoredState;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -83,6 +92,66 @@ class GeneratedReleasesTest {
         }
 
         assertNoFaults();
+    }
+
+    @Test
+    void every_change_is_judged_by_the_pending_requests_and_replies() throws Exception {
+        List<Release> receivers = releases.stream()
+                .filter(release -> release.place() == Place.STATE)
+                .toList();
+        for (Release first : receivers) {
+            for (Release second : receivers) {
+                for (Object money : first.values()) {
+                    judgePendingWork(first, second, money, false);
+                    judgePendingWork(first, second, money, true);
+                }
+            }
+        }
+
+        assertNoFaults();
+    }
+
+    /** Stores a reminder with the value, or an empty message that has the value as its reply. */
+    private void judgePendingWork(Release first, Release second, Object money, boolean isReply) throws Exception {
+        TypeProtocol writer = first.protocol();
+        TypeProtocol reader = second.protocol();
+        Class<?> pay = Class.forName(
+                writer.entityClass().getName() + "$Pay",
+                true,
+                writer.entityClass().getClassLoader());
+        Constructor<?> constructor = pay.getDeclaredConstructors()[0];
+        constructor.setAccessible(true);
+        EncodedValue request = writer.encodeRequest(constructor.newInstance(isReply ? null : money));
+        Cbor reply = writer.encodeReply(pay, money);
+        OutgoingMessage message = new OutgoingMessage(1, new EntityName("Wallet", "w"), request, "");
+        Reminder reminder = isReply
+                ? new DeferredOutboxReply(message, EncodedReply.success(reply)).toReminder(1)
+                : new Reminder("due", 1, request, "");
+        MemoryStoreView store = new MemoryStoreView();
+        store.putReminder("Wallet", "w", writer.encodeState(money), reminder);
+
+        boolean isRefused = new PendingWorkCheck(
+                        new StoreScanner(() -> store, StoreChecks.RETRY_TIMEOUT),
+                        ReleaseContract.EMPTY.settleTo(List.of(writer)),
+                        List.of(reader),
+                        Set.of(),
+                        Integer.MAX_VALUE)
+                .findRejectionReason(type -> 1)
+                .isPresent();
+
+        boolean isWhole;
+        try {
+            Object decoded =
+                    isReply ? reader.decodeReply(reader.requestClass(request), reply) : reader.decodeRequest(request);
+            isWhole = isWhole(money, decoded, second.form().contains("dropped"), false);
+        } catch (UnserializableMessage | ReleaseMismatchException unreadable) {
+            isWhole = false;
+        }
+        refusals += isRefused ? 1 : 0;
+        if (isRefused == isWhole) {
+            faults.add((isRefused ? "refused without a cause: " : "loses data: ") + first + " | " + second
+                    + (isReply ? " reply " : " request ") + money);
+        }
     }
 
     private void assertNoFaults() {
@@ -179,42 +248,65 @@ class GeneratedReleasesTest {
                 if (stored.isEvent() != protocol.isEventSourced()) {
                     return false;
                 }
-                Map<String, String> before = componentsOfMoney(stored.value());
-                Map<String, String> after;
                 try {
-                    after = componentsOfMoney(
-                            stored.isEvent()
-                                    ? protocol.decodeEvent(stored.encoded())
-                                    : protocol.decodeState(stored.encoded()));
-                } catch (UnserializableMessage unreadable) {
-                    return false;
-                }
-                boolean hasGained = after.keySet().stream()
-                        .anyMatch(name -> !before.containsKey(name) && !(mayLackCents && name.equals("cents")));
-                for (String name : before.keySet()) {
-                    boolean mayIgnore = !hasGained || (mayIgnoreCents && name.equals("cents"));
-                    if (!before.get(name).equals(after.getOrDefault(name, mayIgnore ? before.get(name) : ""))) {
+                    Object decoded = stored.isEvent()
+                            ? protocol.decodeEvent(stored.encoded())
+                            : protocol.decodeState(stored.encoded());
+                    if (!isWhole(stored.value(), decoded, mayIgnoreCents, mayLackCents)) {
                         return false;
                     }
+                } catch (UnserializableMessage unreadable) {
+                    return false;
                 }
             }
             return true;
         }
     }
 
-    /** Returns the text of each component of the {@code Money} in a value, by wire name. */
-    private static Map<String, String> componentsOfMoney(Object value) {
+    private static boolean isWhole(Object written, Object decoded, boolean mayIgnoreCents, boolean mayLackCents) {
+        List<Object> originals = moneyIn(written);
+        List<Object> copies = moneyIn(decoded);
+        if (originals.size() != copies.size()) {
+            return false;
+        }
+        for (int index = 0; index < originals.size(); index++) {
+            Map<String, String> before = componentsOf(originals.get(index));
+            Map<String, String> after = componentsOf(copies.get(index));
+            boolean hasGained = after.keySet().stream()
+                    .anyMatch(name -> !before.containsKey(name) && !(mayLackCents && name.equals("cents")));
+            for (String name : before.keySet()) {
+                boolean mayIgnore = !hasGained || (mayIgnoreCents && name.equals("cents"));
+                if (!before.get(name).equals(after.getOrDefault(name, mayIgnore ? before.get(name) : ""))) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    private static List<Object> moneyIn(Object value) {
         if (value instanceof Map<?, ?> map) {
-            return componentsOfMoney(((List<?>) map.get("a")).get(0));
+            return moneyIn(map.get("a"));
+        } else if (value instanceof Collection<?> elements) {
+            return List.copyOf(elements);
         }
-        RecordComponent[] components = value.getClass().getRecordComponents();
-        if (!value.getClass().getSimpleName().equals("Money")) {
-            return componentsOfMoney(read(components[0], value));
-        }
+        return value.getClass().getSimpleName().equals("Money")
+                ? List.of(value)
+                : moneyIn(read(value.getClass().getRecordComponents()[0], value));
+    }
+
+    /** Returns the text of each component of a record and of the records in it, by the path of wire names. */
+    private static Map<String, String> componentsOf(Object record) {
         Map<String, String> texts = new TreeMap<>();
-        for (RecordComponent component : components) {
+        for (RecordComponent component : record.getClass().getRecordComponents()) {
             Wire wire = component.getAnnotation(Wire.class);
-            texts.put(wire == null ? component.getName() : wire.value(), textOf(read(component, value)));
+            String name = wire == null ? component.getName() : wire.value();
+            Object value = read(component, record);
+            if (value instanceof Record) {
+                componentsOf(value).forEach((inner, text) -> texts.put(name + "." + inner, text));
+            } else {
+                texts.put(name, textOf(value));
+            }
         }
         return texts;
     }

@@ -1,5 +1,12 @@
 package dev.muster.sharding.startup;
 
+import dev.muster.sharding.codec.EncodedValue;
+import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.delivery.DeliveryRecord;
+import dev.muster.sharding.delivery.WakeupEntries;
+import dev.muster.sharding.delivery.WakeupScheduleActor;
+import dev.muster.sharding.storage.StoredState;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -10,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
+import org.apache.pekko.persistence.SnapshotMetadata;
 
 /** A store in memory, which a test fills directly. */
 final class MemoryStoreView implements StoreView {
@@ -23,6 +31,16 @@ final class MemoryStoreView implements StoreView {
 
     void append(String persistenceId, long sequenceNr, Object payload) {
         journals.computeIfAbsent(persistenceId, id -> new TreeMap<>()).put(sequenceNr, payload);
+    }
+
+    /** Stores a durable entity with a reminder, as the only entry in the wake-up schedule of shard 0. */
+    void putReminder(String type, String id, EncodedValue state, Reminder reminder) {
+        states.put(type + "|" + id, new StoredState(state, new DeliveryRecord(0, List.of(), List.of(reminder))));
+        snapshots.put(
+                WakeupScheduleActor.persistenceId(type, 0),
+                new SelectedSnapshot(
+                        new SnapshotMetadata("schedule", 0, 0),
+                        new WakeupEntries(type, List.of(new WakeupEntries.Entry(id, reminder.dueMillis())))));
     }
 
     @Override

@@ -16,9 +16,6 @@ import dev.muster.sharding.codec.ProtocolRegistry;
 import dev.muster.sharding.codec.TypeProtocol;
 import dev.muster.sharding.delivery.DeferredOutboxReply;
 import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
-import dev.muster.sharding.delivery.DeliveryRecord;
-import dev.muster.sharding.delivery.WakeupEntries;
-import dev.muster.sharding.delivery.WakeupScheduleActor;
 import dev.muster.sharding.release.ReleaseContract;
 import dev.muster.sharding.request.EncodedReply;
 import dev.muster.sharding.request.EntityName;
@@ -31,8 +28,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
-import org.apache.pekko.persistence.SelectedSnapshot;
-import org.apache.pekko.persistence.SnapshotMetadata;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -254,13 +249,7 @@ class StoreChecksTest {
         OutgoingMessage message =
                 new OutgoingMessage(1, new EntityName("Bank", "b"), BANK.encodeRequest(new Bank.Charge(5)), "");
         DeferredOutboxReply deferred = new DeferredOutboxReply(message, EncodedReply.success(reply));
-        DeliveryRecord ledger = new DeliveryRecord(0, List.of(), List.of(deferred.toReminder(1)));
-        store.states.put("Order|o", new StoredState(ORDER.encodeState(0L), ledger));
-        store.snapshots.put(
-                WakeupScheduleActor.persistenceId("Order", 0),
-                new SelectedSnapshot(
-                        new SnapshotMetadata("schedule", 0, 0),
-                        new WakeupEntries("Order", List.of(new WakeupEntries.Entry("o", 1)))));
+        store.putReminder("Order", "o", ORDER.encodeState(0L), deferred.toReminder(1));
     }
 
     private void check(String settings, TypeProtocol... release) {
