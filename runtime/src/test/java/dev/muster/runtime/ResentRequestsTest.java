@@ -189,7 +189,13 @@ class ResentRequestsTest {
     }
 
     static final class Bid extends Workflow<Bid, Bid.Plan> {
-        record Plan(long cents) {}
+        /** Equals no copy of itself, because it contains an array. */
+        @SuppressWarnings("ArrayRecordComponent")
+        record Plan(long cents, byte[] seal) {
+            Plan(long cents) {
+                this(cents, new byte[] {1});
+            }
+        }
 
         Bid() {
             step("bid", plan -> nothing());
@@ -198,7 +204,8 @@ class ResentRequestsTest {
 
     static final class NextRelease {
         static final class Bid extends Workflow<NextRelease.Bid, NextRelease.Bid.Plan> {
-            record Plan(long cents, int lots) {
+            @SuppressWarnings("ArrayRecordComponent")
+            record Plan(long cents, byte[] seal, int lots) {
                 Plan {
                     lots = Math.max(1, lots);
                 }
@@ -539,7 +546,7 @@ class ResentRequestsTest {
 
         WorkflowStatus second = app.entity(NextRelease.Bid.class, "b")
                 .once("start")
-                .await(NextRelease.Bid.start(new NextRelease.Bid.Plan(1, 1)));
+                .await(NextRelease.Bid.start(new NextRelease.Bid.Plan(1, new byte[] {1}, 1)));
 
         assertThat(second).isEqualTo(first);
     }

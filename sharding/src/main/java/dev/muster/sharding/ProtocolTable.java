@@ -183,7 +183,7 @@ public final class ProtocolTable {
         } catch (IllegalStateException invalid) {
             throw new IllegalArgumentException(invalid.getMessage(), invalid);
         }
-        definition.warnAboutUndeclaredRetries();
+        definition.warnAboutDefaults();
         return definition.stepNames();
     }
 

@@ -9,9 +9,12 @@ import dev.muster.sharding.Scripted.Note;
 import dev.muster.sharding.Scripted.Plan;
 import dev.muster.sharding.Scripted.Service;
 import dev.muster.sharding.saga.WorkflowState;
+import java.net.ConnectException;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a release, a rollback or a skip never sends a workflow along an edge that nobody chose. */
 class WorkflowReleasesTest {
@@ -390,6 +393,98 @@ class WorkflowReleasesTest {
         assertThat(earlier.position()).isEqualTo("UNDOING fee");
         assertThat(new Harness(steps).position()).isEqualTo("UNDONE");
         assertThat(refunds.keys).hasSize(1);
+    }
+
+    private Harness chargingAfterTheDeadline() {
+        Harness flow = new Harness(w -> {
+            if (!isNew) {
+                marking(w, "reserve");
+            }
+            WorkflowStep<Plan, String> charge = w.calling("charge", bank).within(ofSeconds(3));
+            if (!isNew) {
+                charge.onTimeout("reserve");
+            }
+            w.waitFor("confirm", Note.class);
+            if (isNew) {
+                marking(w, "reserve");
+            }
+        });
+        flow.kit.advance(ofSeconds(5));
+        return flow;
+    }
+
+    @Test
+    void a_failure_transition_that_a_late_success_cancels_does_not_end_the_round() {
+        Harness flow = chargingAfterTheDeadline();
+        bank.last().complete("paid");
+        assertThat(flow.position()).isEqualTo("WAITING confirm");
+        switchRelease(flow);
+
+        flow.kit.ask(new Note(""));
+
+        assertThat(flow.position()).isEqualTo("STUCK confirm");
+        assertThat(flow.text()).isEqualTo("reserve");
+    }
+
+    @Test
+    void a_stored_failure_transition_ends_the_round_although_a_release_has_removed_it() {
+        Harness flow = chargingAfterTheDeadline();
+        switchRelease(flow);
+        flow.status();
+
+        bank.last().completeExceptionally(new RequestRejected("declined"));
+        flow.kit.advance(ofSeconds(1));
+
+        assertThat(flow.text()).isEqualTo("reservereserve");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"before, each", "in flight, pay", "between attempts, pay", "after, pay"})
+    void a_workflow_runs_either_an_unreachable_step_or_its_replacement(String position, String expected) {
+        Harness flow = new Harness(w -> {
+            w.step("rest", plan -> w.pause(ofSeconds(10)));
+            if (isNew) {
+                w.<String, Void>forEach("pay each", plan -> List.of("each"), item -> item, (plan, item) -> w.nothing())
+                        .keep((plan, item, none) -> plan.plus(item))
+                        .next("confirm");
+            }
+            w.calling("pay", bank).noEffectOn(ConnectException.class).keep(Plan::plus);
+            w.waitFor("confirm", Note.class);
+        });
+        flow.kit.advance(ofSeconds(position.equals("before") ? 0 : 10));
+        if (position.equals("between attempts")) {
+            bank.last().completeExceptionally(new ConnectException());
+        } else if (position.equals("after")) {
+            bank.last().complete("pay");
+        }
+        flow.kit.advance(ofSeconds(0));
+
+        switchRelease(flow);
+        flow.kit.advance(ofSeconds(10));
+        bank.answers.forEach(answer -> answer.complete("pay"));
+        flow.kit.ask(new Note(""));
+
+        assertThat(flow.position()).isEqualTo("DONE");
+        assertThat(flow.text()).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1", "true, 0"})
+    void a_conditional_decision_gets_a_warning_unless_it_names_the_next_step(boolean hasNext, int warnings) {
+        try (CapturedLog log = new CapturedLog()) {
+            Harness flow = new Harness(w -> {
+                WorkflowStep<Plan, ?> review =
+                        w.waitForAny("audit", w.signal(Note.class).next(END)).when(plan -> false);
+                if (hasNext) {
+                    review.next("pay");
+                }
+                marking(w, "pay");
+            });
+
+            assertThat(flow.text()).isEqualTo("pay");
+            assertThat(log.containing("[audit] of Scripted selects the next step"))
+                    .hasSize(warnings);
+        }
     }
 
     @Test

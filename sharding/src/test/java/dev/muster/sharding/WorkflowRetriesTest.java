@@ -11,9 +11,13 @@ import dev.muster.sharding.Scripted.Service;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -80,6 +84,84 @@ class WorkflowRetriesTest {
                             w.branch("same", plan -> w.ask(Purse.class, "shop", new Purse.Deposit(1))),
                             w.branch(
                                     "other", plan -> w.ask(Purse.class, "courier" + plan.text(), new Purse.Deposit(2))),
+                            w.branch("call", plan -> w.call(key -> pay("cy"))))
+                    .onRefused("next")
+                    .next(END);
+            w.idle("next").keep((plan, none) -> plan.plus("2")).next("offer");
+        });
+
+        List.copyOf(flow.kit.sent()).forEach(sent -> sent.reply(1L));
+
+        assertThat(flow.kit.ask(Scripted.describeRun()).reply().branches())
+                .extracting(branch -> branch.status().step())
+                .containsExactly("offer/other");
+    }
+
+    record Salary(String name, Object details) {}
+
+    /** Has an identity that hides its amount. */
+    record Amount(int cents) {
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Amount;
+        }
+
+        @Override
+        public int hashCode() {
+            return 0;
+        }
+    }
+
+    private void payThroughCounter(Function<Plan, Object> details) {
+        new Harness(w -> {
+                    w.forEach(
+                                    "pay",
+                                    plan -> List.of(new Salary("ann", details.apply(plan)), new Salary("cy", "")),
+                                    Salary::name,
+                                    (plan, salary) -> w.call(key -> pay(salary.name())))
+                            .onRefused("count")
+                            .next(END);
+                    w.idle("count").keep((plan, none) -> plan.plus("!")).next("pay");
+                })
+                .advanceHours(1);
+    }
+
+    @Test
+    void counting_the_tries_does_not_repeat_an_item_that_equals_no_copy_of_itself() {
+        payThroughCounter(plan -> List.of(new byte[] {1}, Map.of("a", new int[] {2}), new Object(), UUID.randomUUID()));
+
+        assertThat(paid).containsExactly("ann", "cy");
+    }
+
+    @Test
+    void an_item_whose_bytes_have_changed_is_other_work() {
+        payThroughCounter(plan -> List.of(new byte[] {(byte) plan.text().length()}, UUID.randomUUID()));
+
+        assertThat(paid).containsExactly("ann", "ann", "cy");
+    }
+
+    @Test
+    void a_changed_item_is_other_work_even_if_it_equals_the_old_one() {
+        payThroughCounter(plan -> new Amount(plan.text().length()));
+
+        assertThat(paid).containsExactly("ann", "ann", "cy");
+    }
+
+    @Test
+    void a_part_of_a_request_that_differs_on_each_evaluation_does_not_make_it_other_work() {
+        AtomicLong ids = new AtomicLong();
+        Harness flow = new Harness(w -> {
+            w.parallel(
+                            "offer",
+                            w.branch(
+                                    "same",
+                                    plan -> w.ask(Purse.class, "shop", new Purse.Deposit(ids.incrementAndGet()))),
+                            w.branch(
+                                    "other",
+                                    plan -> w.ask(
+                                            Purse.class,
+                                            "courier" + plan.text(),
+                                            new Purse.Deposit(ids.incrementAndGet()))),
                             w.branch("call", plan -> w.call(key -> pay("cy"))))
                     .onRefused("next")
                     .next(END);

@@ -56,6 +56,7 @@ public final class EntityBehavior {
     private @Nullable String id;
     private @Nullable EntityEnvironment environment;
     private @Nullable PendingWrite pendingWrite;
+    private @Nullable Instant frozenNow;
     private int pendingPipes;
     private @Nullable Drainable drainable;
 
@@ -136,7 +137,18 @@ public final class EntityBehavior {
         if (environment == null) {
             throw calledInConstructorError("now()");
         }
-        return environment.now();
+        Instant frozen = frozenNow;
+        return frozen == null ? environment.now() : frozen;
+    }
+
+    /** Runs an action during which {@link #now} does not advance. */
+    public void runWithFrozenClock(Runnable action) {
+        frozenNow = now();
+        try {
+            action.run();
+        } finally {
+            frozenNow = null;
+        }
     }
 
     /** Returns the node's registry of stuck workflows. */

@@ -37,6 +37,7 @@ final class Route {
     private @Nullable String target;
     private boolean isTargetNamed;
     private boolean isWaiting;
+    private List<Visit> endedByDetour;
 
     private Route(StepGraph graph, RouteState stored) {
         this.graph = graph;
@@ -46,6 +47,7 @@ final class Route {
         this.target = stored.target();
         this.isTargetNamed = stored.isTargetNamed();
         this.isWaiting = stored.isWaiting();
+        this.endedByDetour = stored.endedByDetour();
     }
 
     /** Restores a route. An earlier version of Muster stored only the completed steps, and not their edges. */
@@ -77,8 +79,10 @@ final class Route {
                         Prospect.allOf(graph, step),
                         target,
                         isTargetNamed,
-                        isWaiting)
-                : new RouteState(List.copyOf(visits), current, prospects, target, isTargetNamed, isWaiting);
+                        isWaiting,
+                        endedByDetour)
+                : new RouteState(
+                        List.copyOf(visits), current, prospects, target, isTargetNamed, isWaiting, endedByDetour);
     }
 
     Route copy() {
@@ -109,6 +113,7 @@ final class Route {
         return index >= 0
                 && !visits.get(index).wasConditionFalse()
                 && !visits.get(index).isInLoop()
+                && !endedByDetour.contains(visits.get(index))
                 && !graph.isRepeatable(step);
     }
 
@@ -120,6 +125,7 @@ final class Route {
 
     /** Records that the current step has ended without failing, and the step that it has chosen, if any. */
     void onStepPassed(String step, @Nullable String chosen, boolean wasConditionFalse) {
+        endedByDetour = List.of();
         if (!isTargetNamed) {
             target = graph.isDecision(step) ? chosen : null;
         }
@@ -127,8 +133,21 @@ final class Route {
         visits.add(new Visit(step, graph.isDecision(step) ? target : null, exitOf(step), isInLoop, wasConditionFalse));
     }
 
+    /**
+     * Records the round that a failure transition would end. Before the step is resolved, a release may remove that
+     * edge, and the step may succeed after all.
+     */
+    void onDetourPending(String step, String detour) {
+        Route taken = copy();
+        taken.beginRoundIfLoop(step, detour);
+        endedByDetour =
+                visits.stream().filter(visit -> !taken.visits.contains(visit)).toList();
+    }
+
     /** Records that the current step has failed. If the detour can lead back to it, it stays free to run again. */
     void onDetour(String step, String detour) {
+        visits.removeAll(endedByDetour);
+        endedByDetour = List.of();
         if (!detour.equals(step) && (detour.equals(StepGraph.END) || !graph.canReach(detour, step))) {
             visits.add(new Visit(step, detour, Exit.FAILURE, false, false));
         }
@@ -237,7 +256,7 @@ final class Route {
     }
 
     /** Removes the visits of a loop if the given edge closes it. */
-    void beginRoundIfLoop(String from, String next) {
+    private void beginRoundIfLoop(String from, String next) {
         if (graph.closesLoop(from, next)) {
             forgetRoundFrom(next);
             Set<String> body = graph.loopBody(from, next);
@@ -247,7 +266,7 @@ final class Route {
     }
 
     private static NextStep changedLoop(String step) {
-        return NextStep.open("this release has changed the loop of [" + step
+        return NextStep.open("a release or a skip has changed the loop of [" + step
                 + "], so it is unclear whether that step should run again");
     }
 

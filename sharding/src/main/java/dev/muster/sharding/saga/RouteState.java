@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param target the step that was chosen to follow the current one; null if none has been
  * @param isTargetNamed whether an operator has chosen it
  * @param isWaiting whether the current step has begun to wait for a signal, so that its condition has held
+ * @param endedByDetour the visits of the round that the failure transition of the current step ends, if it is taken
  */
 @Wire("Workflow.Route")
 public record RouteState(
@@ -21,8 +22,9 @@ public record RouteState(
         List<Prospect> prospects,
         @Nullable String target,
         boolean isTargetNamed,
-        boolean isWaiting) {
-    static final RouteState UNKNOWN = new RouteState(List.of(), null, List.of(), null, false, false);
+        boolean isWaiting,
+        List<Visit> endedByDetour) {
+    static final RouteState UNKNOWN = new RouteState(List.of(), null, List.of(), null, false, false, List.of());
 
     /**
      * One step on the route.

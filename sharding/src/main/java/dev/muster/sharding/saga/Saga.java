@@ -489,7 +489,7 @@ public final class Saga {
         String detour = policy == null ? null : policy.edges().detours().get(cause);
         flow = flow.withDetour(detour);
         if (detour != null) {
-            route.beginRoundIfLoop(step, detour); // A release may remove this edge before the step is resolved.
+            route.onDetourPending(step, detour);
         }
         abortReason = detour == null ? normalizeReason(reason) : "";
         history = history.withFailure(new SagaHistory.Failure(cause, step, normalizeReason(reason)));

@@ -5,9 +5,10 @@ import dev.muster.sharding.ForEachStep;
 import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.WorkflowGraph;
 import java.util.Collection;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -100,9 +101,11 @@ public final class ItemBranches<P, I, R> implements Branches<P> {
         return branch;
     }
 
-    /** Returns whether two plans have equal items. Runs user code. */
-    boolean hasSameItems(P first, P second) {
-        return new HashSet<I>(items.apply(first)).equals(new HashSet<I>(items.apply(second)));
+    /** Returns the items of a plan by their keys. Runs user code. */
+    Map<String, I> itemsByKey(P plan) {
+        Map<String, I> byKey = new HashMap<>();
+        items.apply(plan).forEach(item -> byKey.put(keyOf.apply(item), item));
+        return byKey;
     }
 
     private I findItem(P plan, String key) {

@@ -85,33 +85,41 @@ final class StandingBranches<P> {
      * Forgets the branches whose request another step may have changed. The body of a call is not visible, so it counts
      * as unchanged only for the same items after a change without outside input, such as counting the tries.
      */
-    void onPlanChanged(String changingStep, P before, P after, boolean hasOutsideInput) {
+    void onPlanChanged(String changingStep, byte[] oldPlan, P newPlan, boolean hasOutsideInput) {
         byStep.forEach((step, branches) -> {
-            if (!step.equals(changingStep) && !branches.isEmpty()) {
-                boolean keepsCalls = !hasOutsideInput && hasSameItems(step, before, after);
-                branches.keySet()
-                        .removeIf(key -> declaredRepeat(step, key) == null
-                                && !isSameRequest(step, key, before, after, keepsCalls));
+            if (!step.equals(changingStep)
+                    && branches.keySet().stream().anyMatch(key -> declaredRepeat(step, key) == null)) {
+                ContentComparison<P> change = new ContentComparison<>(
+                        context.invoker().decodePlan(oldPlan),
+                        newPlan,
+                        context.invoker().decodePlan(oldPlan));
+                context.behavior().runWithFrozenClock(() -> {
+                    boolean keepsCalls = !hasOutsideInput && hasSameItems(step, change);
+                    branches.keySet()
+                            .removeIf(key ->
+                                    declaredRepeat(step, key) == null && !isSameRequest(step, key, change, keepsCalls));
+                });
             }
         });
     }
 
-    private boolean isSameRequest(String step, String key, P before, P after, boolean keepsCalls) {
+    private boolean isSameRequest(String step, String key, ContentComparison<P> change, boolean keepsCalls) {
         StepDefinition<P, ?> branch = context.definition().findBranch(step, key);
         try {
-            StepAction action = branch.runStepFunction(before, false);
-            return action instanceof StepAction.Ask ? action.equals(branch.runStepFunction(after, false)) : keepsCalls;
+            return branch.runStepFunction(change.before(), false) instanceof StepAction.Ask
+                    ? !change.isChanged(plan -> branch.runStepFunction(plan, false))
+                    : keepsCalls;
         } catch (Throwable thrown) { // User code may throw anything, and the item may have left the plan.
             return keepsCalls;
         }
     }
 
-    private boolean hasSameItems(String step, P before, P after) {
+    private boolean hasSameItems(String step, ContentComparison<P> change) {
         StepDefinition<P, ?> definition = context.definition().find(step);
         try {
             return definition == null
                     || (definition.branches() instanceof ItemBranches<P, ?, ?> items
-                            && items.hasSameItems(before, after));
+                            && !change.isChanged(items::itemsByKey));
         } catch (Throwable thrown) { // The step reports this failure when it runs.
             return true;
         }

@@ -200,7 +200,12 @@ public final class StepDefinition<P, R> {
 
     /** If a choice or a signal always selects the target, the step that is declared next is not a successor. */
     private boolean lacksOwnSuccessor() {
-        return next == null && !choices.isEmpty() && condition == null && choices.size() >= signals.size();
+        return namesOnlyOutcomes() && condition == null;
+    }
+
+    /** Returns whether each choice or signal names its target, but nothing names one for a false condition. */
+    boolean namesOnlyOutcomes() {
+        return next == null && !choices.isEmpty() && choices.size() >= signals.size();
     }
 
     StepPolicy toPolicy() {

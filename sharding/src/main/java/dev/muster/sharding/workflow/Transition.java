@@ -181,7 +181,7 @@ final class Transition<P> {
             boolean fits = tryPinning(newPlan, pinForOtherCalls(run, oldPlan, true))
                     || tryPinning(newPlan, pinForOtherCalls(run, oldPlan, false));
             if (fits) {
-                standingBranches.onPlanChanged(main.progress().step(), plan(), newPlan, isFromOutside);
+                standingBranches.onPlanChanged(main.progress().step(), oldPlan, newPlan, isFromOutside);
             }
             return fits;
         });

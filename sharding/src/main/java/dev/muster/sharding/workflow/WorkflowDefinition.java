@@ -170,8 +170,30 @@ public final class WorkflowDefinition<P> {
         }
     }
 
+    /** Warns about declarations that are valid, but leave a decision to a default that may not be meant. */
+    public void warnAboutDefaults() {
+        warnAboutUndeclaredRetries();
+        warnAboutSkippedDecisions();
+    }
+
+    /** Existing programs depend on this edge, and a condition does not show whether it retires its step. */
+    private void warnAboutSkippedDecisions() {
+        for (StepDefinition<P, ?> step : steps.values()) {
+            String following = graph().declaredAfter(step.name());
+            if (step.isConditional()
+                    && step.namesOnlyOutcomes()
+                    && !graph().targetsAfterSuccess(step.name()).stream().allMatch(following::equals)) {
+                LOG.warn(
+                        "The step [{}] of {} selects the next step, and has when(...) but no next(...). If its condition is false, the workflow continues at {} without a decision. Declare next(...) to confirm or change that",
+                        step.name(),
+                        workflowClass.getSimpleName(),
+                        following.equals(StepGraph.END) ? "the end" : "[" + following + "]");
+            }
+        }
+    }
+
     /** Warns about each step for which Muster would have to infer whether another try repeats its branches. */
-    public void warnAboutUndeclaredRetries() {
+    private void warnAboutUndeclaredRetries() {
         for (StepDefinition<P, ?> step : steps.values()) {
             Branches<P> branches = step.branches();
             if (branches != null

@@ -101,7 +101,7 @@ public final class WorkflowRunner<P> implements TaggedReplyHandler {
         if (initialPlan == null) {
             return start(plan, null).thenReply(context()::statusOf);
         }
-        return isSamePlan(initialPlan, plan)
+        return isSameStart(initialPlan, host.createStartRequest(plan))
                 ? new Effect.Reply<>(status())
                 : new Effect.Reject<>(context().name() + " was started with another plan");
     }
@@ -133,16 +133,15 @@ public final class WorkflowRunner<P> implements TaggedReplyHandler {
     @Override
     public boolean isRepeatedStart(Object request) {
         P stored = context().storedState().plan();
-        return stored != null && host.createStartRequest(stored).equals(request);
+        return stored != null && request instanceof Request<?, ?> other && isSameStart(stored, other);
     }
 
-    private boolean isSamePlan(P stored, P plan) {
+    private boolean isSameStart(P stored, Request<?, ?> request) {
+        Request<?, ?> start = host.createStartRequest(stored);
         try {
-            return stored.equals(plan)
+            return start.equals(request)
                     // Compare the encodings too, because a record's equals method compares arrays by identity.
-                    || context()
-                            .encodeOwnRequest(host.createStartRequest(stored))
-                            .equals(context().encodeOwnRequest(host.createStartRequest(plan)));
+                    || context().encodeOwnRequest(start).equals(context().encodeOwnRequest(request));
         } catch (UnserializableMessage unstorable) {
             return false;
         }

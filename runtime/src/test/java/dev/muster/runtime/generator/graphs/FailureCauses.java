@@ -17,7 +17,7 @@ record FailureCauses(Ledger ledger, SimulatedCluster cluster) {
             case REFUSED -> hasTooManyPasses(run, step) || operations.anyMatch(FailureCauses::isRefused);
             case RETRIES_EXHAUSTED -> operations.anyMatch(this::hasUsedAllAttempts);
             case TIMED_OUT -> run.overdueSteps.contains(step);
-            case REQUESTED -> run.repairs.stream().anyMatch(repair -> !repair.isSkip());
+            case REQUESTED -> run.repairs.stream().anyMatch(repair -> !repair.isSkip);
             case PARENT -> ledger.findOperation(run.name).run.hasFailed;
             case UNKNOWN -> false;
         };

@@ -215,6 +215,9 @@ final class GraphWorkload {
             if (dice.chance(operatorRate)) {
                 operator.discardOverdueWork();
             }
+            if (operatorRate > 0) {
+                unfinishedRuns().forEach(operator::skipToRetry);
+            }
             performRandomOperation(operatorRate);
         }
         app.advance(Duration.ofMillis(dice.pick(DELAYS_MILLIS)));

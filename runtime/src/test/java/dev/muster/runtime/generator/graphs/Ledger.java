@@ -18,6 +18,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Records what the generated workflows do to the outside world, and checks each action as it arrives. */
 final class Ledger {
@@ -192,7 +193,9 @@ final class Ledger {
         Run run = operation.run;
         SagaProgress stored = run.progress();
         // The function of a branch that stands is evaluated only to compare its requests. onEffect checks that.
-        if (!operation.isEvaluated && run.id != null && !standsInRound(operation)) {
+        if (!operation.isEvaluated
+                && run.id != null
+                && standingInRound(operation).findAny().isEmpty()) {
             boolean isLeavingStep = run.state.flowOrEmpty().detour() != null
                     && stored.step().equals(operation.step.name)
                     && run.plan().pass() == operation.pass;
@@ -214,7 +217,7 @@ final class Ledger {
         if (operation.step.shape == Shape.FOR_EACH) {
             long open = operation.run.operations.stream()
                     .filter(other -> other.step.name.equals(operation.step.name) && other.pass == operation.pass)
-                    .filter(other -> other.hasArrived && !other.isAnswered && !other.run.isOverriddenAt(other.path()))
+                    .filter(other -> other.hasArrived && !other.isAnswered && !other.run.isOverridden(other))
                     .count();
             countIf(open > 1 && open == operation.step.concurrency, GraphPath.CONCURRENCY_LIMIT_REACHED);
             require(open <= operation.step.concurrency, "The concurrency limit must hold", operation, open);
@@ -257,16 +260,16 @@ final class Ledger {
         }
     }
 
-    private static boolean standsInRound(Operation operation) {
+    private static Stream<Operation> standingInRound(Operation operation) {
         return operation.run.operations.stream()
-                .anyMatch(other ->
+                .filter(other ->
                         other.path().equals(operation.path()) && other.round == operation.round && other.isInEffect());
     }
 
     void onEffect(Operation operation) {
         require(operation.effectNumber == 0, "A step must take effect only once in a pass", operation);
         require(
-                operation.run.isOverriddenAt(operation.path()) || !standsInRound(operation),
+                standingInRound(operation).allMatch(operation.run::isOverridden),
                 "An effect that stands must not be repeated",
                 operation,
                 operation.run);
@@ -300,7 +303,8 @@ final class Ledger {
             countIf(declared.undoesEvenIfUnknown(), GraphPath.COMPENSATED_WITHOUT_KNOWN_EFFECT);
             require(
                     run.attemptedPaths.contains(latest.path())
-                            && (declared.undoesEvenIfUnknown() || run.isSkippedAt(latest.path())),
+                            && (declared.undoesEvenIfUnknown()
+                                    || run.skipsOf(latest.path()).anyMatch(skip -> skip.firstPass <= latest.pass)),
                     "Only what has taken effect may be compensated",
                     latest,
                     run);
@@ -319,11 +323,7 @@ final class Ledger {
             boolean isLater =
                     other.effectNumber > compensated.effectNumber && !other.step.name.equals(compensated.step.name);
             if (isLater && other.needsCompensation()) {
-                require(
-                        run.isOverriddenAt(other.path()),
-                        "Steps must be compensated in reverse order",
-                        compensated,
-                        other);
+                require(run.isOverridden(other), "Steps must be compensated in reverse order", compensated, other);
             }
         }
     }

@@ -41,7 +41,10 @@ record Operator(ApplicationKit app, SimulatedCluster cluster, Ledger ledger, Dic
             retry(run); // The ledger relies on the counters.
         } else if (choice == 4 && run.graph.change() != Change.REORDER) {
             run.releases.add(release);
-            String target = dice.pick(run.graph.targetsAfterSuccess(release, declared));
+            String target = dice.pick(
+                    !declared.detours.isEmpty() && dice.chance(0.6)
+                            ? List.copyOf(declared.detours.values())
+                            : run.graph.targetsAfterSuccess(release, declared));
             repair(
                     run,
                     new Run.Repair(true, step, target),
@@ -53,6 +56,23 @@ record Operator(ApplicationKit app, SimulatedCluster cluster, Ledger ledger, Dic
                     new Run.Repair(true, path, null),
                     Workflow.skip(path),
                     path.equals(step) ? GraphPath.OPERATOR_SKIPPED_STEP : GraphPath.OPERATOR_SKIPPED_BRANCH);
+        }
+    }
+
+    /** Skips a step to the counter that leads back to it, which a random repair rarely does. */
+    void skipToRetry(Run run) {
+        List<Step> steps = run.graph.steps();
+        Step step = run.graph.find(Release.FIRST, run.progress().step());
+        String counter = step == null || !step.isRetriedByDetour ? null : steps.get(steps.indexOf(step) - 1).name;
+        if (counter != null
+                && step.detours.containsValue(counter)
+                && run.graph.change() != Change.REORDER
+                && dice.chance(0.3)) {
+            repair(
+                    run,
+                    new Run.Repair(true, step.name, counter),
+                    Workflow.skip(step.name, counter),
+                    GraphPath.OPERATOR_NAMED_TARGET);
         }
     }
 
@@ -102,9 +122,13 @@ record Operator(ApplicationKit app, SimulatedCluster cluster, Ledger ledger, Dic
     }
 
     private void repair(Run run, Run.Repair repair, Request<Root, WorkflowStatus> request, GraphPath path) {
+        repair.firstPass = run.plan().pass();
         run.repairs.add(repair);
         send(run, request).whenComplete((status, failure) -> {
-            ledger.countIf(failure == null, path);
+            if (failure == null) {
+                ledger.count(path);
+                repair.lastPass = run.plan().pass();
+            }
             if ((failure instanceof CompletionException ? failure.getCause() : failure) instanceof RequestRejected) {
                 run.repairs.remove(repair);
             }

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Checks the effects that one finished run has left. An undone run must have compensated all that it can. For a
@@ -112,7 +113,7 @@ final class OutcomeChecker {
     private void requireCompensated(Operation operation) {
         boolean isReleasedChild = operation.child != null && operation.step.isInLoop;
         ledger.require(
-                !operation.needsCompensation() || isReleasedChild || run.isOverriddenAt(operation.path()),
+                !operation.needsCompensation() || isReleasedChild || run.isOverridden(operation),
                 "An undone workflow must have compensated everything",
                 operation,
                 run);
@@ -195,11 +196,20 @@ final class OutcomeChecker {
             GraphPath rarePath = step.shape == Shape.CHOICE
                     ? GraphPath.CHOICE_MADE
                     : step.items.size() >= GraphGenerator.LARGE_FAN_OUT ? GraphPath.LARGE_FAN_OUT_DONE : null;
+            boolean ranLater = explained > from.explained()
+                    && skipsToRetry(step).anyMatch(skip -> skip.lastPass <= pass && skip.firstPass < pass);
             findSuccessorIfSucceeded(step, pass, usual)
-                    .ifPresent(target -> reach(from, new Position(target, pass, explained), rarePath));
+                    .ifPresent(target -> reach(
+                            from,
+                            new Position(target, pass, explained),
+                            ranLater ? GraphPath.SKIPPED_STEP_RAN_LATER : rarePath));
         }
         // A step whose condition is false can still be skipped or miss its deadline, if that condition throws at first.
-        findTargetsOfSkips(release, step).forEach(target -> reach(from, new Position(target, pass, explained), null));
+        findTargetsOfSkips(release, step, pass)
+                .forEach(target -> reach(from, new Position(target, pass, explained), null));
+        if (mayBeCompletedBySkip(step, pass)) {
+            reach(from, new Position(usual, pass, from.explained()), null);
+        }
         step.detours.forEach((cause, target) -> {
             if (mayHaveFailed(step, pass, cause)) {
                 reach(from, new Position(target, pass, explained), DETOURS.get(cause));
@@ -207,15 +217,34 @@ final class OutcomeChecker {
         });
     }
 
+    /** Returns the skips of a step that name the counter before it, which leads back to the step. */
+    private Stream<Run.Repair> skipsToRetry(Step step) {
+        List<String> names = run.graph.steps().stream().map(other -> other.name).toList();
+        return run.skipsOf(step.name)
+                .filter(skip -> names.contains(skip.target) && names.indexOf(skip.target) < names.indexOf(step.name));
+    }
+
+    /** A skip completes a step that may have run, so a way back passes over it. A signal is never assumed. */
+    private boolean mayBeCompletedBySkip(Step step, int pass) {
+        return skipsToRetry(step)
+                .anyMatch(skip -> run.operations.stream()
+                        .anyMatch(operation -> operation.step.name.equals(step.name)
+                                && operation.pass < pass
+                                && skip.mayApplyIn(operation.pass)
+                                && (run.attemptedPaths.contains(operation.path())
+                                        || !operation.task.kind().hasOutsideEffect())));
+    }
+
     /** A skip leads to the target that it names, or else to the step's only successor. */
-    private List<String> findTargetsOfSkips(Release release, Step step) {
+    private List<String> findTargetsOfSkips(Release release, Step step, int pass) {
         List<String> declared = run.graph.targetsAfterSuccess(release, step);
         List<String> targets = new ArrayList<>();
         for (Run.Repair repair : run.repairs) {
-            if (repair.isSkip()
-                    && repair.path().equals(step.name)
-                    && (repair.target() != null || declared.size() == 1)) {
-                targets.add(repair.target() == null ? declared.get(0) : repair.target());
+            if (repair.isSkip
+                    && repair.mayApplyIn(pass)
+                    && repair.path.equals(step.name)
+                    && (repair.target != null || declared.size() == 1)) {
+                targets.add(repair.target == null ? declared.get(0) : repair.target);
             }
         }
         return targets;
@@ -248,11 +277,11 @@ final class OutcomeChecker {
                     id);
             return true;
         }
-        if (run.isSkippedAt(step.name + "/" + task.name() + item)) {
+        if (step.shape != Shape.SINGLE && isBranchSkipped(step, task.name() + item, operation, pass)) {
             return true;
         }
         // An undo gives up on a result that keep fails on, and completes the workflow if that was its last step.
-        boolean isKept = !task.keepsResult() || kept.containsKey(id) || run.isUndoRequested;
+        boolean isKept = !task.keepsResult() || kept.containsKey(id) || (run.isUndoRequested && isLast(step, pass));
         return (operation != null
                         && isKept
                         && (operation.isInEffect() || !task.kind().hasOutsideEffect()))
@@ -261,8 +290,26 @@ final class OutcomeChecker {
                                 && standsUntil(earlier, pass));
     }
 
-    private boolean standsUntil(Operation operation, int pass) {
+    /** A skipped branch counts as completed, so it stands through further tries of a step that has failed. */
+    private boolean isBranchSkipped(Step step, String key, Operation operation, int pass) {
+        boolean mayStand = (operation == null || !operation.hasArrived)
+                && DETOURS.keySet().stream().anyMatch(cause -> causes.explains(run, step.name, cause));
+        return run.skipsOf(step.name + "/" + key)
+                .anyMatch(
+                        skip -> skip.target == null && (skip.mayApplyIn(pass) || (mayStand && skip.firstPass < pass)));
+    }
 
+    private boolean isLast(Step step, int pass) {
+        return pass == run.plan().pass()
+                && run.releases.stream().anyMatch(release -> {
+                    Step declared = run.graph.find(release, step.name);
+                    return declared != null
+                            && Graph.successorOf(run.graph.stepsOf(release), declared)
+                                    .equals(WorkflowStep.END);
+                });
+    }
+
+    private boolean standsUntil(Operation operation, int pass) {
         boolean stands = operation.task.kind() != Kind.CHILD
                 && operation.isInEffect()
                 && operation.pass < pass
@@ -287,6 +334,6 @@ final class OutcomeChecker {
                 && !kept.containsKey(Ledger.visitOf(run.name, step, pass))
                 && run.operations.stream()
                         .filter(operation -> operation.step.name.equals(step.name) && operation.pass == pass)
-                        .noneMatch(operation -> operation.needsCompensation() && !run.isOverriddenAt(operation.path()));
+                        .noneMatch(operation -> operation.needsCompensation() && !run.isOverridden(operation));
     }
 }

@@ -11,6 +11,7 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** One run of a generated workflow, as of its latest commit. A child is named after the operation that starts it. */
 final class Run {
@@ -41,15 +42,39 @@ final class Run {
     boolean hasFailed;
     int callCount;
 
-    /**
-     * A request of an operator.
-     *
-     * @param path the step or branch for whose effect the operator vouches, perhaps wrongly; empty for a plain undo
-     * @param target the step that a skip names; null if it names none
-     */
-    record Repair(boolean isSkip, String path, String target) {
+    /** A request of an operator. It may be delayed, so it is known only to apply within a range of passes. */
+    static final class Repair {
+        final boolean isSkip;
+
+        /** The step or branch for whose effect the operator vouches, perhaps wrongly; empty for a plain undo. */
+        final String path;
+
+        /** The step that a skip names; null if it names none. */
+        final String target;
+
+        /** The pass in which it was sent. */
+        int firstPass;
+
+        /** The pass in which its reply arrived, if one has. */
+        int lastPass = Integer.MAX_VALUE;
+
+        Repair(boolean isSkip, String path, String target) {
+            this.isSkip = isSkip;
+            this.path = path;
+            this.target = target;
+        }
+
         boolean covers(String other) {
             return other.equals(path) || other.startsWith(path + "/");
+        }
+
+        boolean mayApplyIn(int pass) {
+            return firstPass <= pass && pass <= lastPass;
+        }
+
+        @Override
+        public String toString() {
+            return (isSkip ? "skip " : "undo ") + path + " to " + target + " in " + firstPass + ".." + lastPass;
         }
     }
 
@@ -79,12 +104,20 @@ final class Run {
         return !progress().undoBecause().isEmpty() || state.flowOrEmpty().detour() != null;
     }
 
-    boolean isOverriddenAt(String path) {
-        return repairs.stream().anyMatch(repair -> repair.covers(path));
+    /** Returns whether an operator has vouched for an operation, which must have been the latest one at its path. */
+    boolean isOverridden(Operation operation) {
+        return repairs.stream()
+                .anyMatch(repair -> repair.covers(operation.path())
+                        && operation.pass <= repair.lastPass
+                        && operations.stream()
+                                .noneMatch(later -> later.hasArrived
+                                        && later.pass > operation.pass
+                                        && later.pass <= repair.firstPass
+                                        && later.path().equals(operation.path())));
     }
 
-    boolean isSkippedAt(String path) {
-        return repairs.stream().anyMatch(repair -> repair.isSkip() && repair.covers(path));
+    Stream<Repair> skipsOf(String path) {
+        return repairs.stream().filter(repair -> repair.isSkip && repair.covers(path));
     }
 
     /** Returns whether the status asks an operator to name the next step. */
