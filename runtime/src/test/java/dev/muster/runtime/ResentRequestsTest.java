@@ -3,6 +3,7 @@ package dev.muster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.EntityFailed;
@@ -84,6 +85,10 @@ class ResentRequestsTest {
 
         record CloseIfUnchanged(int count) implements Request<Till, Void> {}
 
+        record SendCharge() implements Request<Till, Void> {}
+
+        record Cancel() implements Request<Till, Void> {}
+
         record Pipe() implements Request<Till, Void> {}
 
         record Count(List<String> items) implements Request<Till, Integer> {}
@@ -145,6 +150,12 @@ class ResentRequestsTest {
                 waiting.rejectAll("closed");
                 return forget().thenDone();
             });
+            on(
+                    SendCharge.class,
+                    send -> save(state())
+                            .thenSend(entity(Till.class, "t"), new Charge())
+                            .thenDone());
+            on(Cancel.class, cancel -> forget().thenRun(count -> {}).thenDone());
             on(Count.class, count -> reply(count.items().size()));
             onReply(Park.class, (park, reply) -> save(state() + reply).thenDone());
         }
@@ -498,15 +509,50 @@ class ResentRequestsTest {
     }
 
     @Test
-    void an_erasure_waits_for_the_call_of_a_parked_request() {
+    void an_erasure_waits_for_the_short_call_of_a_parked_request() {
         CompletionStage<Integer> reply = till.once("k").ask(new Till.Charge());
         CompletionStage<Integer> erasure = till.ask(new Till.End(Ending.ERASE), SLOW);
-        app.advance(Duration.ofSeconds(7));
+        app.advance(Duration.ofSeconds(1));
 
         doubles.bank.complete(true);
 
         assertThat(app.await(reply)).isEqualTo(7);
         assertThat(app.await(erasure)).isOne();
+        assertThat(doubles.runs).isOne();
+    }
+
+    @Test
+    void an_erasure_during_a_long_call_fails_the_parked_request_instead_of_repeating_it() {
+        CompletionStage<Integer> reply = till.once("k").ask(new Till.Charge());
+        app.advance(Duration.ofSeconds(1));
+
+        till.await(new Till.End(Ending.ERASE));
+
+        assertThatThrownBy(() -> app.await(reply)).hasCauseInstanceOf(AskTimeout.class);
+        assertThat(doubles.runs).isOne();
+    }
+
+    @Test
+    void an_erasure_waits_for_the_long_call_of_a_parked_message() {
+        app.entity(Till.class, "sender").await(new Till.SendCharge());
+        app.advance(Duration.ofSeconds(1));
+        CompletionStage<Integer> erasure = till.ask(new Till.End(Ending.ERASE), SLOW.multipliedBy(2));
+        app.advance(SLOW);
+
+        doubles.bank.complete(true);
+
+        assertThat(app.await(erasure)).isOne();
+        assertThat(doubles.runs).isOne();
+    }
+
+    @Test
+    void a_message_whose_call_was_cut_off_by_an_erasure_is_not_handled_anew() {
+        app.entity(Till.class, "sender").await(new Till.SendCharge());
+        app.advance(Duration.ofSeconds(1));
+
+        till.await(new Till.Cancel());
+        app.advance(Duration.ofHours(1));
+
         assertThat(doubles.runs).isOne();
     }
 

@@ -24,6 +24,7 @@ final class Attempt {
     final List<Runnable> onCommit = new ArrayList<>();
 
     boolean isCommitted;
+    boolean hasThenRun;
     boolean hasRunAfterCommit;
 
     /** The entity instance that ran the handler. */

@@ -39,6 +39,8 @@ final class EntityModel {
 
     int generation;
 
+    boolean hasErasedWithThenRun;
+
     @Nullable
     Attempt lastAttempt;
 

@@ -178,7 +178,8 @@ final class Interpreter {
     }
 
     private <R> Effect<R> finish(Attempt attempt, Persisted<Ledger> write, R reply) {
-        Persisted<Ledger> complete = attempt.failingSite != Site.THEN_RUN && attempt.number % 3 != 0
+        attempt.hasThenRun = attempt.failingSite == Site.THEN_RUN || attempt.number % 3 == 0;
+        Persisted<Ledger> complete = !attempt.hasThenRun
                 ? write
                 : write.thenRun(state -> {
                     model.onThenRun(attempt);

@@ -22,22 +22,50 @@ final class MessageOperator {
     /** Repairs one overdue item on each node that has any. */
     void repairSome() {
         for (SimulatedNode node : List.copyOf(model.cluster().runningNodes())) {
-            List<OverdueItem> items = node
-                    .overdueWork()
-                    .list(Duration.ZERO, model.now().toEpochMilli())
-                    .stream()
-                    .sorted(Comparator.comparing(OverdueItem::entity).thenComparing(OverdueItem::key))
-                    .toList();
+            List<OverdueItem> items = listOverdue(node);
             if (node.isRunning() && !items.isEmpty()) {
                 repair(node, random.pick(items));
             }
         }
     }
 
+    /** Removes the messages whose call an erasure has cut off. Their outcome is unknown, so only an operator can. */
+    void removeCutOffMessages() {
+        for (SimulatedNode node : List.copyOf(model.cluster().runningNodes())) {
+            for (OverdueItem item : listOverdue(node)) {
+                Input input = node.isRunning() && item.lastFailure().contains("was erased while a call")
+                        ? findInput(node, item)
+                        : null;
+                if (input != null
+                        && listOverdue(node).stream()
+                                .anyMatch(now -> now.entity().equals(item.entity())
+                                        && now.key().equals(item.key()))) {
+                    model.require(
+                            model.entity(input.target).hasErasedWithThenRun,
+                            "Only an erasure with thenRun may cut off a message",
+                            input);
+                    repair(node, item, input, RepairCommand.Action.REMOVE);
+                }
+            }
+        }
+    }
+
+    private List<OverdueItem> listOverdue(SimulatedNode node) {
+        return node.overdueWork().list(Duration.ZERO, model.now().toEpochMilli()).stream()
+                .sorted(Comparator.comparing(OverdueItem::entity).thenComparing(OverdueItem::key))
+                .toList();
+    }
+
     private void repair(SimulatedNode node, OverdueItem item) {
         Input input = findInput(node, item);
-        RepairCommand.Action action =
-                input == null ? RepairCommand.Action.RETRY : random.pick(List.of(RepairCommand.Action.values()));
+        repair(
+                node,
+                item,
+                input,
+                input == null ? RepairCommand.Action.RETRY : random.pick(List.of(RepairCommand.Action.values())));
+    }
+
+    private void repair(SimulatedNode node, OverdueItem item, @Nullable Input input, RepairCommand.Action action) {
         if (action == RepairCommand.Action.RETRY) {
             model.countIf(submit(node, item, action) == RepairCommand.Status.DONE, RarePath.OVERDUE_ITEM_RETRIED);
         } else if (input.isRepeating && action == RepairCommand.Action.DISCARD) {

@@ -390,6 +390,7 @@ final class Model {
         }
         onCommit(attempt);
         entity.generation++;
+        entity.hasErasedWithThenRun |= attempt.hasThenRun;
         entity.marks.clear();
         entity.reminders.clear();
         count(

@@ -336,7 +336,11 @@ final class Workload {
     }
 
     private void requireServiceDespiteBrokenCode() {
-        app.advance(Model.MAX_STALL.plusSeconds(20));
+        for (Instant end = app.now().plus(Model.MAX_STALL); app.now().isBefore(end); ) {
+            app.advance(Duration.ofSeconds(20));
+            operator.removeCutOffMessages();
+        }
+        app.advance(Duration.ofSeconds(20));
         model.requireProgress();
         model.countIf(!model.unfinishedInputs().isEmpty(), RarePath.SERVED_DESPITE_BROKEN_CODE);
         model.entities().forEach(entity -> requireRead(entity.address));
@@ -388,6 +392,7 @@ final class Workload {
                             .filter(run -> !run.isSignalAcknowledged && !run.progress.isFinished())
                             .forEach(this::signal);
                 }
+                operator.removeCutOffMessages();
                 app.advance(pause);
                 if (app.now().isAfter(deadline)) {
                     throw new AssertionError("All work must finish: " + model.unfinishedInputs() + " "

@@ -589,7 +589,16 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
 
     /** Answers the other copies of a keyed request with its outcome. Call this before replying. */
     void shareOutcome(RequestDelivery delivery, Class<?> requestType, EncodedReply outcome) {
-        tell(shard.recentOutcomes().add(delivery, requestType, outcome));
+        answerCopies(shard.recentOutcomes().add(delivery, requestType, outcome));
+    }
+
+    /** Like {@link #shareOutcome}, but a stored message gets the outcome for as long as its sender resends it. */
+    void shareFinalOutcome(RequestDelivery delivery, Class<?> requestType, EncodedReply outcome) {
+        answerCopies(shard.recentOutcomes().add(delivery, requestType, outcome).makeFinal());
+    }
+
+    private void answerCopies(RecentOutcomes.Entry outcome) {
+        tell(outcome);
         if (stash != null) {
             stash.removeAnswered(shard.recentOutcomes()::tryAnswer);
         }

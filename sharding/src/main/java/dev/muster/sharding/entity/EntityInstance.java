@@ -81,8 +81,8 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     /** Whether the latest input was an outbox message, a reply to one, or a reminder. These have their own backoff. */
     private boolean isHandlingStoredWork;
 
-    /** Not null while the outputs that are being performed start something and end with a deferred reply. */
-    private @Nullable ParkedCalls callsOfDeferredReply;
+    /** Whether the outputs that are being performed end with a deferred reply. */
+    private boolean isDeferringReply;
 
     /** Whether {@code onActivate} has started a timer, whose handler may restart the pipes of an earlier instance. */
     private boolean mayRestartPipesByTimer;
@@ -428,7 +428,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
                 }
                 deferredReplies.add(output.replies(), delivery, requestTypeOf(delivery));
             } else {
-                getOrCreateParked().add(id, output.replies(), delivery, requestTypeOf(delivery), callsOfDeferredReply);
+                getOrCreateParked().add(id, output.replies(), delivery, requestTypeOf(delivery));
             }
         }
         finishCurrentInput();
@@ -475,6 +475,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     @Override
     public void onSchedule(BehaviorOutput.Schedule output) {
         getOrCreateTimers().start(new TimerFired(output.key(), output.request(), null), output.delay());
+        if (isContinuingParkedCall()) {
+            getOrCreateParked().calls().onTimerStarted(output.key());
+        }
     }
 
     @Override
@@ -486,6 +489,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     public void onCancel(BehaviorOutput.Cancel output) {
         if (timers != null) {
             timers.cancel(output.key());
+        }
+        if (parked != null) {
+            parked.calls().onTimerCanceled(output.key());
         }
     }
 
@@ -500,22 +506,24 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
             activation.dropEarlierPipes(false);
         }
         Duration resendInterval = null;
-        if (callsOfDeferredReply != null && !currentReplyTo().isOneWay()) {
+        if (isDeferringReply && !currentReplyTo().isOneWay()) {
             hasStartedParkedPipe = true;
             activation.dropEarlierPipes(true);
             resendInterval =
                     isHandlingAskOrTell() ? RecentOutcomes.CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL;
         }
-        ParkedCalls calls = currentInput instanceof Piped piped ? piped.sink().calls() : callsOfDeferredReply;
-        new NodePipeSink(
-                        this,
-                        activation,
-                        entities,
-                        activation.instanceNumber(),
-                        resendInterval,
-                        calls,
-                        observation.beginPipe())
-                .start(output);
+        NodePipeSink sink = new NodePipeSink(
+                this, activation, entities, activation.instanceNumber(), resendInterval, observation.beginPipe());
+        boolean isForKeyedRequest =
+                currentInput instanceof RequestDelivery delivery && KeyedRequestId.of(delivery) != null;
+        if ((isDeferringReply && isForKeyedRequest) || isContinuingParkedCall()) {
+            getOrCreateParked().calls().onPipeStarted(sink);
+        }
+        sink.start(output);
+    }
+
+    private boolean isContinuingParkedCall() {
+        return parked != null && parked.calls().isContinuedBy(currentInput);
     }
 
     /**
@@ -601,10 +609,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     /** Performs the outputs. Any write is encoded first, so that no output has been performed if encoding fails. */
     private void performOutputs(List<BehaviorOutput> outputs) {
-        callsOfDeferredReply =
-                outputs.size() > 1 && outputs.get(outputs.size() - 1) instanceof BehaviorOutput.DeferReply
-                        ? new ParkedCalls()
-                        : null;
+        isDeferringReply = outputs.get(outputs.size() - 1) instanceof BehaviorOutput.DeferReply;
         try {
             encodedWrite = WriteEncoder.encode(
                     outputs.get(outputs.size() - 1),

@@ -106,6 +106,10 @@ final class InputDispatcher {
             return;
         }
         timers.rescheduleOrRemove(timerFired);
+        ParkedRequests parked = instance.parkedIfPresent();
+        if (parked != null) {
+            parked.calls().onTimerFired(timerFired.key(), timerFired);
+        }
         Object request = timerFired.request();
         List<BehaviorOutput> outputs = instance.observeHandler(
                 request.getClass(), TraceContext.NONE, () -> instance.behavior().receive(request));
@@ -121,7 +125,10 @@ final class InputDispatcher {
             return;
         }
         if (instance.hasLease()) {
-            piped.sink().onResultArrived();
+            ParkedRequests parked = instance.parkedIfPresent();
+            if (parked != null) {
+                parked.calls().onPipeEnded(piped.sink(), piped);
+            }
             List<BehaviorOutput> outputs = instance.observeHandler(
                     Piped.class, piped.trace(), () -> instance.behavior().receivePiped(piped.request()));
             instance.performInternalInput(piped, outputs);

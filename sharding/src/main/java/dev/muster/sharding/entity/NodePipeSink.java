@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * @param instance the instance that started the pipe
  * @param instanceNumber the number of that instance in its activation
  * @param resendInterval the time within which the parked request that started it is resent; null if there is none
- * @param calls the pipes of that parked request; null if there is none
  * @param span covers the wait for the pipe; null if it is not traced
  */
 record NodePipeSink(
@@ -24,22 +23,11 @@ record NodePipeSink(
         LocalEntities entities,
         int instanceNumber,
         @Nullable Duration resendInterval,
-        @Nullable ParkedCalls calls,
         @Nullable ObservedActivity span)
         implements PipeSink {
 
     void start(BehaviorOutput.Pipe pipe) {
-        if (calls != null) {
-            calls.onStarted(this);
-        }
         runInSpan(() -> pipe.source().accept(this)); // A workflow calls its service here.
-    }
-
-    /** Is called on the entity's thread, before the result is handled. */
-    void onResultArrived() {
-        if (calls != null) {
-            calls.onResultArrived(this);
-        }
     }
 
     @Override

@@ -23,6 +23,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +57,11 @@ final class ParkedRequests {
     private final Map<Parked, @Nullable Object> requeued = new LinkedHashMap<>();
 
     private final List<Parked> inWrite = new ArrayList<>();
+    private final ParkedCalls calls = new ParkedCalls();
     private long lastCopyNanos;
+
+    /** When an erasure first had to wait for {@link #calls}; null if none has. */
+    private @Nullable Long erasureBlockedNanos;
 
     /** The mailbox message for a reply that was given outside the entity's own code. */
     record LateReply(Runnable action) {}
@@ -67,20 +72,12 @@ final class ParkedRequests {
         this.typeContext = typeContext;
     }
 
-    /**
-     * Parks a request.
-     *
-     * @param calls null if its handler has started no pipe, timer or message
-     */
-    void add(
-            KeyedRequestId id,
-            DeferredReplyQueue queue,
-            RequestDelivery delivery,
-            Class<?> requestType,
-            @Nullable ParkedCalls calls) {
-        Parked parked = new Parked(id, queue, delivery.key(), requestType);
-        parked.calls = calls;
-        queue.addKeyed(register(parked, delivery));
+    ParkedCalls calls() {
+        return calls;
+    }
+
+    void add(KeyedRequestId id, DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
+        queue.addKeyed(register(new Parked(id, queue, delivery.key(), requestType), delivery));
     }
 
     /** Parks a request with the reply that an earlier instance gave, so that the next write stores it. */
@@ -148,17 +145,34 @@ final class ParkedRequests {
         return activation.platform().nanoTime() - nanos > KeyedRequestId.MAX_RESEND_INTERVAL.toNanos();
     }
 
-    /** Throws if an erasure would drop the result of a running call, so that the next copy would repeat the call. */
+    /**
+     * Throws if an erasure should wait for a running call, whose result it would drop. It waits briefly, except for a
+     * stored message, whose sender cannot give up. Even then the wait is brief if the erasing handler has a
+     * {@code thenRun} action, which may be what ends the call.
+     */
     void requireErasable() {
-        if (hasUnansweredCall()) {
-            throw new WriteBlockedException(
-                    "a parked request is waiting for its pipe", true, () -> !hasUnansweredCall());
+        if (!hasUnansweredCall()) {
+            return;
+        }
+        if (erasureBlockedNanos == null || isLongAgo(erasureBlockedNanos)) {
+            erasureBlockedNanos = activation.platform().nanoTime();
+        }
+        long endNanos = erasureBlockedNanos + Backlog.HAND_OFF_GRACE_NANOS;
+        boolean mayEndCall = behavior.hasAfterCommitActions();
+        BooleanSupplier isOver = () -> !hasUnansweredCall()
+                || (activation.platform().nanoTime() - endNanos >= 0 && (mayEndCall || !hasUnansweredMessage()));
+        if (!isOver.getAsBoolean()) {
+            throw new WriteBlockedException("a parked request is waiting for its pipe", true, isOver);
         }
     }
 
+    private boolean hasUnansweredMessage() {
+        return bySource.values().stream()
+                .anyMatch(parked -> parked.key instanceof OutboxMessageKey && !answered.contains(parked));
+    }
+
     private boolean hasUnansweredCall() {
-        return isAwaited()
-                && bySource.values().stream().anyMatch(parked -> parked.isCalling() && !answered.contains(parked));
+        return calls.isAnyRunning() && isAwaited() && answered.size() < bySource.size();
     }
 
     boolean hasRepliesToStore() {
@@ -202,9 +216,19 @@ final class ParkedRequests {
         inWrite.clear();
     }
 
-    /** Sends the replies that the erasing handler has given, because an erased entity stores nothing. */
+    /**
+     * Sends the replies that the erasing handler has given, because an erased entity stores nothing. While a call is
+     * running, the other requests fail with an unknown outcome, because the new entity would repeat their work.
+     */
     void onErased() {
         answered.stream().filter(parked -> parked.isReleased).toList().forEach(Parked::sendReply);
+        if (calls.isAnyRunning()) {
+            EncodedReply failure = EncodedReply.failure(
+                    ReplyStatus.ENTITY_FAILED,
+                    activation.label()
+                            + " was erased while a call for this request was running; its outcome is unknown");
+            List.copyOf(bySource.values()).forEach(parked -> parked.failForGood(failure));
+        }
     }
 
     /** Takes back the replies of a handler whose effects were discarded. The requests wait for its next run. */
@@ -256,7 +280,6 @@ final class ParkedRequests {
         private @Nullable EncodedReply encodedReply;
         private boolean isReleased;
         private boolean isStored;
-        private @Nullable ParkedCalls calls;
 
         /** Whether the postponed handler that had replied has run again, and has written without replying. */
         private boolean isRewritten;
@@ -339,16 +362,17 @@ final class ParkedRequests {
             }
         }
 
-        boolean isCalling() {
-            return calls != null && calls.isAnyRunning();
-        }
-
         /**
          * Returns whether to give up on a reply that was taken back, because the postponed handler may have dropped its
-         * reference to the queue. If the request has started work, the mere passing of time is not enough.
+         * reference to the queue.
          */
         boolean canBeHandledAnew() {
-            return isRewritten ? !isCalling() : calls == null && isLongAgo(requeuedNanos);
+            return !calls.isAnyRunning() && (isRewritten || isLongAgo(requeuedNanos));
+        }
+
+        void failForGood(EncodedReply failure) {
+            activation.shareFinalOutcome(copies.getLast(), requestType, failure);
+            send(failure);
         }
 
         void requeue(@Nullable Object input) {

@@ -48,6 +48,8 @@ final class RecentOutcomes {
         private final EncodedReply reply;
         private boolean hasReachedSender;
         private boolean isQueuePassed;
+        private boolean isFinal;
+        private volatile boolean isResent;
 
         private Entry(KeyedRequestId id, @Nullable DeliveryKey key, Class<?> requestType, EncodedReply reply) {
             this.id = id;
@@ -56,9 +58,17 @@ final class RecentOutcomes {
             this.reply = reply;
         }
 
+        /** Keeps the failure of a stored message until its sender has stopped resending it. */
+        Entry makeFinal() {
+            isFinal = key instanceof OutboxMessageKey;
+            return this;
+        }
+
         /** An outbox that restarts fetches a reply again, and never means to repeat a message that has succeeded. */
         private boolean expectsCopies() {
-            return !hasReachedSender || (key instanceof OutboxMessageKey && reply.status() == ReplyStatus.SUCCESS);
+            return isFinal
+                    || !hasReachedSender
+                    || (key instanceof OutboxMessageKey && reply.status() == ReplyStatus.SUCCESS);
         }
     }
 
@@ -83,6 +93,7 @@ final class RecentOutcomes {
             return false;
         }
         entry.hasReachedSender |= isAwaited(delivery);
+        entry.isResent = true;
         if (!entry.expectsCopies() && entry.isQueuePassed) {
             entries.remove(entry.id, entry);
         }
@@ -95,10 +106,20 @@ final class RecentOutcomes {
         if (!entry.expectsCopies() || entries.size() > MAX_RETAINED) {
             entries.remove(entry.id, entry);
         } else {
-            entities.scheduleOnce(
-                    entry.key instanceof IdempotencyKey ? CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL,
-                    () -> entries.remove(entry.id, entry));
+            scheduleRemoval(entry);
         }
+    }
+
+    private void scheduleRemoval(Entry entry) {
+        entry.isResent = false;
+        entities.scheduleOnce(
+                entry.key instanceof IdempotencyKey ? CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL, () -> {
+                    if (entry.isFinal && entry.isResent) {
+                        scheduleRemoval(entry);
+                    } else {
+                        entries.remove(entry.id, entry);
+                    }
+                });
     }
 
     private static boolean isLaterCall(Entry entry, RequestDelivery delivery) {
