@@ -1,8 +1,7 @@
 package dev.muster.sharding.codec;
 
-import dev.muster.sharding.schema.DataRisk;
 import dev.muster.sharding.schema.EntitySchema;
-import dev.muster.sharding.schema.SchemaComparison;
+import dev.muster.sharding.schema.WriteRisks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -10,7 +9,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -26,7 +24,7 @@ public final class NarrowerReaders {
     /** The earlier periods that may have writes in flight. Guarded by {@code this}. */
     private final List<Period> ended = new ArrayList<>();
 
-    private record Reader(EntitySchema schema, boolean isEventSourced, Set<String> namesAtRisk) {}
+    private record Reader(WriteRisks risks, boolean isEventSourced, Set<String> namesAtRisk) {}
 
     private record Period(List<Reader> readers, AtomicInteger writesInFlight) {}
 
@@ -34,12 +32,10 @@ public final class NarrowerReaders {
     public synchronized void update(EntitySchema own, List<EntitySchema> members) {
         List<Reader> readers = new ArrayList<>();
         for (EntitySchema member : members) {
-            Set<String> names = SchemaComparison.findRisks(own, member).stream()
-                    .filter(risk -> risk.kind() != DataRisk.Kind.EXCLUSIVE)
-                    .map(DataRisk::storedName)
-                    .collect(Collectors.toSet());
+            WriteRisks risks = new WriteRisks(own, member);
+            Set<String> names = risks.avoidableNames();
             if (!names.isEmpty()) {
-                readers.add(new Reader(member, own.isEventSourced(), names));
+                readers.add(new Reader(risks, own.isEventSourced(), names));
             }
         }
         ended.add(current);
@@ -65,8 +61,7 @@ public final class NarrowerReaders {
     Optional<String> findUnreadable(EncodedValue value) {
         return current.readers().stream()
                 .filter(reader -> reader.namesAtRisk().contains(value.name()))
-                .flatMap(
-                        reader -> RolloutGuard.findUnreadable(reader.schema(), reader.isEventSourced(), value).stream())
+                .flatMap(reader -> RolloutGuard.findUnreadable(reader.risks(), reader.isEventSourced(), value).stream())
                 .findFirst();
     }
 

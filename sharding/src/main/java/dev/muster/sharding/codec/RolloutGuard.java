@@ -3,11 +3,13 @@ package dev.muster.sharding.codec;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.sharding.schema.EntitySchema;
 import dev.muster.sharding.schema.ReadabilityChecker;
-import dev.muster.sharding.schema.SchemaComparison;
+import dev.muster.sharding.schema.WriteRisks;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +27,17 @@ public final class RolloutGuard {
     private volatile State state = NO_ROLLOUT;
     private volatile List<OtherRelease> otherReleases = List.of();
 
-    private record State(@Nullable EntitySchema readerSchema, boolean isInProgress) {}
+    private record State(
+            @Nullable EntitySchema readerSchema, boolean isInProgress, Map<EntitySchema, WriteRisks> risksByWriter) {
+        State(@Nullable EntitySchema readerSchema, boolean isInProgress) {
+            this(readerSchema, isInProgress, new ConcurrentHashMap<>());
+        }
+
+        Optional<WriteRisks> risksOf(EntitySchema writer) {
+            return Optional.ofNullable(readerSchema)
+                    .map(reader -> risksByWriter.computeIfAbsent(writer, same -> new WriteRisks(writer, reader)));
+        }
+    }
 
     /**
      * Returns whether another release is running or may come back. While that is the case, data that the other release
@@ -198,25 +210,19 @@ public final class RolloutGuard {
     }
 
     private Optional<String> findUnreadable(TypeProtocol protocol, EncodedValue value) {
-        return Optional.ofNullable(state.readerSchema())
-                .flatMap(reader -> findUnreadable(reader, protocol.isEventSourced(), value)
-                        .filter(part -> isAtRisk(protocol, reader, value.name())))
+        return state.risksOf(protocol.schema())
+                // The checker errs on the safe side if types share a name, which must not hold back an unchanged type.
+                .filter(risks -> risks.appliesTo(value.name()))
+                .flatMap(risks -> findUnreadable(risks, protocol.isEventSourced(), value))
                 .or(() -> narrowerReaders.findUnreadable(value));
     }
 
-    static Optional<String> findUnreadable(EntitySchema reader, boolean isEvent, EncodedValue value) {
-        ReadabilityChecker checker = new ReadabilityChecker(reader).withTextCheck(TextValueCodecs::isValidText);
+    static Optional<String> findUnreadable(WriteRisks risks, boolean isEvent, EncodedValue value) {
+        ReadabilityChecker checker = risks.checkerFor(value.name()).withTextCheck(TextValueCodecs::isValidText);
         JsonNode tree = WireCodec.readTree(value.cbor().bytes());
         return isEvent
                 ? checker.findUnreadableInEvent(value.name(), tree)
                 : checker.findUnreadableInState(value.name(), tree);
-    }
-
-    /** The checker errs on the safe side if types share a name, which must not hold back an unchanged type. */
-    private static boolean isAtRisk(TypeProtocol protocol, EntitySchema reader, String storedName) {
-        return SchemaComparison.findRisks(protocol.schema(), reader).stream()
-                .anyMatch(
-                        risk -> risk.storedName().isEmpty() || risk.storedName().equals(storedName));
     }
 
     static ReleaseMismatchException newMismatch(String unreadable) {

@@ -368,6 +368,14 @@ public final class EntitySchema {
                         || change.added().contains(replacement.gained()));
     }
 
+    /** Returns whether this release declares the change that an earlier reader sees as the given replacement. */
+    boolean declaresReverseOf(ComponentReplacement replacement) {
+        return declaredChanges.stream()
+                .anyMatch(change -> change.added().contains(replacement.lost())
+                        || (change.dropped().contains(replacement.gained())
+                                && (replacement.isMove() || change.components().contains(replacement.lost()))));
+    }
+
     /** Returns a schema with the types that stored data can contain. For another release, these are all its types. */
     EntitySchema storedTypes() {
         return storedTypes == null ? this : storedTypes;

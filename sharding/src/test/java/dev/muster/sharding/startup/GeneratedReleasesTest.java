@@ -43,10 +43,13 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Starts generated releases one after another on one store. A release that is accepted must read every stored value
  * whole, and a release that is refused must fail to do so. The verdict comes from the decoded Java objects alone.
+ *
+ * <p>To replay one history, pass {@code -Dmuster.firstSeed=N -Dmuster.seeds=1}.
  */
 @Tag("slow")
 class GeneratedReleasesTest {
     private static final int SEEDS = Integer.getInteger("muster.seeds", 2_000);
+    private static final int FIRST_SEED = Integer.getInteger("muster.firstSeed", 0);
     private static List<Release> releases;
 
     private final List<String> faults = new ArrayList<>();
@@ -75,7 +78,7 @@ class GeneratedReleasesTest {
 
     @Test
     void long_histories_with_aborted_rollouts_are_judged_by_the_stored_data() {
-        for (int seed = 0; seed < SEEDS; seed++) {
+        for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             RandomGenerator random = new SplittableRandom(seed);
             History history = new History("seed " + seed);
             List<Release> tried = new ArrayList<>(List.of(pick(releases, random)));
@@ -159,7 +162,9 @@ class GeneratedReleasesTest {
                         .sorted(Comparator.comparingInt(String::length))
                         .limit(10))
                 .isEmpty();
-        assertThat(refusals).isPositive();
+        if (SEEDS > 1) { // A replayed history need not contain a refusal.
+            assertThat(refusals).isPositive();
+        }
     }
 
     private static List<Release> releasesLike(Release release) {
