@@ -268,8 +268,11 @@ final class Ledger {
 
     void onEffect(Operation operation) {
         require(operation.effectNumber == 0, "A step must take effect only once in a pass", operation);
+        // A call whose compensation an operator has skipped may take effect after that of a later pass.
         require(
-                standingInRound(operation).allMatch(operation.run::isOverridden),
+                standingInRound(operation)
+                        .allMatch(
+                                other -> operation.run.isOverridden(other.pass <= operation.pass ? other : operation)),
                 "An effect that stands must not be repeated",
                 operation,
                 operation.run);
