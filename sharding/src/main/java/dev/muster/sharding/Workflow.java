@@ -571,7 +571,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      */
     protected final <E extends Entity<E>, R> WorkflowAction<R> ask(Class<E> type, String id, Request<E, R> request) {
         OutboxTarget to = OutboxTarget.of(entity(type, id));
-        return new WorkflowAction<>(new StepAction.Ask(to.entityName(), to.encodeRequest(request)));
+        return new WorkflowAction<>(new StepAction.Ask(to.entityName(), request, to.encodeRequest(request)));
     }
 
     /**

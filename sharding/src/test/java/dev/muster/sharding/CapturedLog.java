@@ -9,16 +9,16 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.LoggerFactory;
 
 /** Collects what the sharding module logs, from any thread. */
-final class CapturedLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
+public final class CapturedLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     private final Logger logger = (Logger) LoggerFactory.getLogger("dev.muster.sharding");
     private final Queue<ILoggingEvent> events = new ConcurrentLinkedQueue<>();
 
-    CapturedLog() {
+    public CapturedLog() {
         start();
         logger.addAppender(this);
     }
 
-    List<ILoggingEvent> containing(String text) {
+    public List<ILoggingEvent> containing(String text) {
         return events.stream()
                 .filter(event -> event.getFormattedMessage().contains(text))
                 .toList();

@@ -10,14 +10,19 @@ import dev.muster.sharding.Scripted.Plan;
 import dev.muster.sharding.Scripted.Service;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -173,6 +178,107 @@ class WorkflowRetriesTest {
         assertThat(flow.kit.ask(Scripted.describeRun()).reply().branches())
                 .extracting(branch -> branch.status().step())
                 .containsExactly("offer/other");
+    }
+
+    record Tagged(Set<String> tags) implements Request<Purse, Long> {}
+
+    /** Returns how many of 50 asks that have succeeded are sent again after another step has changed the plan. */
+    private int countRepeatedAsks(Function<Plan, String> receiver, Function<Plan, Request<Purse, Long>> request) {
+        Harness flow = new Harness(w -> {
+            w.<Integer, Long>forEach(
+                            "pay",
+                            plan -> IntStream.rangeClosed(0, 50).boxed().toList(),
+                            String::valueOf,
+                            (plan, item) -> item < 50
+                                    ? w.ask(Purse.class, receiver.apply(plan), request.apply(plan))
+                                    : w.call(key -> pay("cy").thenApply(name -> 0L)))
+                    .concurrency(100)
+                    .onRefused("count")
+                    .next(END);
+            w.idle("count").keep((plan, none) -> plan.plus("!")).next("pay");
+        });
+        for (int index = 0; index < flow.kit.sent().size(); index++) {
+            flow.kit.sent().get(index).reply(1L);
+        }
+        assertThat(flow.position()).isEqualTo("DONE");
+        return flow.kit.sent().size() - 50;
+    }
+
+    @Test
+    void the_order_of_a_set_does_not_make_a_request_other_work() {
+        assertThat(countRepeatedAsks(
+                        plan -> "shop",
+                        plan -> new Tagged(
+                                new LinkedHashSet<>(plan.text().isEmpty() ? List.of("a", "b") : List.of("b", "a")))))
+                .isZero();
+    }
+
+    @Test
+    void a_random_receiver_does_not_make_a_request_other_work() {
+        Random random = new Random(1);
+
+        assertThat(countRepeatedAsks(plan -> "teller" + random.nextInt(2), plan -> new Purse.Deposit(1)))
+                .isZero();
+    }
+
+    @Test
+    void receivers_that_take_turns_do_not_make_a_request_other_work() {
+        AtomicLong turn = new AtomicLong();
+
+        assertThat(countRepeatedAsks(plan -> "teller" + turn.incrementAndGet() % 2, plan -> new Purse.Deposit(1)))
+                .isZero();
+    }
+
+    @Test
+    void an_amendment_that_the_workflow_computes_makes_a_request_other_work() {
+        assertThat(countRepeatedAsks(
+                        plan -> "shop",
+                        plan -> new Purse.Deposit(100 - plan.text().length())))
+                .isEqualTo(50);
+    }
+
+    private Harness replacingThePayout(boolean keepsOldStep) {
+        AtomicBoolean isNew = new AtomicBoolean();
+        Harness flow = new Harness(w -> {
+            List<String> steps =
+                    !isNew.get() ? List.of("pay") : keepsOldStep ? List.of("transfer", "pay") : List.of("transfer");
+            w.idle("load");
+            steps.forEach(step -> w.forEach(
+                            step, plan -> List.of("ann", "cy"), name -> name, (plan, name) -> w.call(key -> pay(name)))
+                    .repeatOnRetry(false)
+                    .onRefused("wait")
+                    .next(END));
+            w.step("wait", plan -> w.pause(ofSeconds(10)));
+            w.idle("again").next(steps.get(0));
+        });
+        flow.kit.advance(ofSeconds(1));
+        isNew.set(true);
+        flow.kit.restart();
+        flow.kit.advance(ofSeconds(10));
+        return flow;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void a_release_that_replaces_a_step_with_standing_items_stops_the_workflow(boolean keepsOldStep) {
+        Harness flow = replacingThePayout(keepsOldStep);
+
+        assertThat(flow.position()).isEqualTo("STUCK again");
+        assertThat(flow.status().reason()).contains("[transfer] instead of [pay]");
+        assertThat(paid).containsExactly("ann");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"pay, ann cy", "transfer, ann ann cy"})
+    void an_operator_chooses_between_a_step_with_standing_items_and_its_replacement(String target, String expected) {
+        Harness flow = replacingThePayout(true);
+        refusals = target.equals("transfer") ? 1 : 0;
+
+        flow.kit.ask(Scripted.skip("again", target));
+        flow.kit.advance(ofSeconds(20));
+
+        assertThat(flow.position()).isEqualTo("DONE");
+        assertThat(String.join(" ", paid)).isEqualTo(expected);
     }
 
     @Test

@@ -3,7 +3,7 @@ package dev.muster.sharding.codec;
 import java.lang.reflect.Array;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -61,9 +61,21 @@ enum ContentEquality {
     }
 
     private boolean hasSameElements(Collection<?> before, Collection<?> after) {
-        Set<?> others = new HashSet<>(after);
-        return before.stream()
-                .allMatch(
-                        element -> others.contains(element) || others.stream().anyMatch(other -> test(element, other)));
+        Map<@Nullable Object, Integer> unmatched = new HashMap<>();
+        after.forEach(element -> unmatched.merge(element, 1, Integer::sum));
+        for (Object element : before) {
+            Object match = element;
+            if (!unmatched.containsKey(element)) {
+                Optional<?> similar = unmatched.keySet().stream()
+                        .filter(other -> other != null && test(element, other))
+                        .findFirst();
+                if (similar.isEmpty()) {
+                    return false;
+                }
+                match = similar.get();
+            }
+            unmatched.computeIfPresent(match, (any, count) -> count == 1 ? null : count - 1);
+        }
+        return true;
     }
 }

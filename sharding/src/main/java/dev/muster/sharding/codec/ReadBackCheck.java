@@ -1,6 +1,7 @@
 package dev.muster.sharding.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.membership.log.OneLineLogger;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
@@ -26,7 +27,9 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Checks that the values of one type would be read back whole. Thread safe.
@@ -41,6 +44,15 @@ import org.jspecify.annotations.Nullable;
  * would pass them, and the results are compared with the original.
  */
 final class ReadBackCheck {
+    private static final Logger LOG = OneLineLogger.of(ReadBackCheck.class);
+
+    private static final ClassValue<AtomicBoolean> HAS_WARNED_OF_ORDER = new ClassValue<>() {
+        @Override
+        protected AtomicBoolean computeValue(Class<?> type) {
+            return new AtomicBoolean();
+        }
+    };
+
     // Values within these bounds are certainly within the limits of the parser.
     private static final int SAFE_KEY_CHARS = WireCodec.MAX_KEY_CHARS / 3;
     private static final int SAFE_NUMBER_BITS = 1000;
@@ -319,10 +331,10 @@ final class ReadBackCheck {
 
         @Override
         public Object copy(Object value, Pass pass) throws DataLossException, ReflectiveOperationException {
-            return copy(value, pass, true);
+            return copy(value, pass, false);
         }
 
-        private Object copy(Object value, Pass pass, boolean mayReorder)
+        private Object copy(Object value, Pass pass, boolean isSecondRun)
                 throws DataLossException, ReflectiveOperationException {
             int mutablePartsBefore = pass.mutableParts;
             @Nullable Object[] arguments = new Object[components.size()];
@@ -344,16 +356,24 @@ final class ReadBackCheck {
                     pass.mutableParts++;
                 }
                 if (!ContentEquality.ORDERED.test(before, after)) {
-                    if (!mayReorder || !ContentEquality.UNORDERED.test(before, after)) {
+                    if (!ContentEquality.UNORDERED.test(before, after)) {
                         throw new DataLossException(WireNames.displayName(type) + " changes its component "
                                 + component.name()
                                 + " each time it is constructed; move that to a factory method");
                     }
+                    if (isSecondRun && !HAS_WARNED_OF_ORDER.get(type).getAndSet(true)) {
+                        LOG.warn(
+                                "The constructor of [{}] reorders its component [{}] each time it runs, so a stored value"
+                                        + " is read back in another order. If the order matters, sort by a total order or"
+                                        + " move that code to a factory method.",
+                                WireNames.displayName(type),
+                                component.name());
+                    }
                     isReordered = true;
                 }
             }
-            // A constructor may sort a list that was modified in place, if the new order then stays.
-            return isReordered ? copy(copy, pass, false) : copy;
+            // Sorting a list that was modified in place needs no warning, if the new order then stays.
+            return isReordered && !isSecondRun ? copy(copy, pass, true) : copy;
         }
 
         private static boolean mayBeMutable(@Nullable Object part) {

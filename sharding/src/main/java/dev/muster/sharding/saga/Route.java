@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The step is a decision, and the edge that it took is unknown or no longer declared.
  *   <li>A step that lay ahead of the workflow now lies behind it.
  *   <li>The current step is missing, and nothing that was stored shows what follows it.
+ *   <li>The step may have replaced one whose branches stand, and would repeat their effects.
  * </ul>
  */
 @Pure
@@ -209,6 +210,27 @@ final class Route {
         isTargetNamed = false;
         isWaiting = false;
         return follow(from, next);
+    }
+
+    /** Returns whether a release has put {@code next} where the workflow would have tried a failed step again. */
+    boolean isRedirectedFrom(String failed, String step, String next) {
+        if (next.equals(StepGraph.END) || next.equals(failed) || graph.canReach(next, failed)) {
+            return false;
+        }
+        if (current != null && failed.equals(current.next()) && (target == null || isTargetNamed)) {
+            return true;
+        }
+        // Only the edge of the current step is stored, so the graph has to show what a retired step has given way to.
+        boolean isDeclaredInItsPlace = graph.declaredAfter(next).equals(failed)
+                && graph.successorOf(next).equals(graph.successorOf(failed));
+        boolean isAnotherTry = graph.targetsAfterFailure(next).stream()
+                .anyMatch(detour ->
+                        detour.equals(step) || (!detour.equals(StepGraph.END) && graph.canReach(detour, step)));
+        return !graph.isReachable(failed) && (isDeclaredInItsPlace || isAnotherTry);
+    }
+
+    boolean isTargetNamed() {
+        return isTargetNamed;
     }
 
     /** Like {@link #advance}, but also passes the choices, and the steps whose condition is false. */

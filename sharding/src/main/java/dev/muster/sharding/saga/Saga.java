@@ -6,6 +6,7 @@ import dev.muster.sharding.UndoContext.Cause;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +68,8 @@ public final class Saga {
     private Route route;
     private int otherFailures;
     private Function<String, NextStep> lookahead = NextStep::at;
+    private Supplier<List<String>> stepsWithStandingBranches = List::of;
+    private final List<String> abandonedSteps = new ArrayList<>();
     private boolean shouldRunStepFunction;
 
     /** Restores a saga that has no loops, detours or branches. */
@@ -151,6 +154,16 @@ public final class Saga {
      */
     public void setLookahead(Function<String, NextStep> function) {
         lookahead = function;
+    }
+
+    /** Sets the function that lists the failed steps with branches whose effect must not be repeated. */
+    public void setStepsWithStandingBranches(Supplier<List<String>> function) {
+        stepsWithStandingBranches = function;
+    }
+
+    /** Returns the steps whose standing branches an operator has given up, by a skip to their replacement. */
+    public List<String> abandonedSteps() {
+        return List.copyOf(abandonedSteps);
     }
 
     /** Returns whether the current step has gone so far that its condition must not be evaluated again. */
@@ -654,6 +667,17 @@ public final class Saga {
             compensatePreviousStep(nowMillis);
             return;
         }
+        List<String> replaced = stepsWithStandingBranches.get().stream()
+                .filter(failed -> !abandonedSteps.contains(failed) && route.isRedirectedFrom(failed, step, next))
+                .toList();
+        if (!replaced.isEmpty() && !route.isTargetNamed()) {
+            stopBetweenSteps(
+                    "this release leads to [" + next + "] instead of " + replaced
+                            + ", whose branches have partly taken effect and might be repeated",
+                    nowMillis);
+            return;
+        }
+        abandonedSteps.addAll(replaced);
         route = advanced;
         abortReason = "";
         history = history.withFailure(null);

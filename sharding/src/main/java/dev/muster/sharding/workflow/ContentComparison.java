@@ -1,9 +1,6 @@
 package dev.muster.sharding.workflow;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import dev.muster.sharding.codec.EncodedValue;
 import dev.muster.sharding.codec.RecordValues;
-import dev.muster.sharding.codec.WireCodec;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -16,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,50 +21,69 @@ import org.jspecify.annotations.Nullable;
  * Finds out whether a change of the plan has changed what a user function returns.
  *
  * <p>Results are compared by content, because the {@code equals} of a record compares arrays by identity and may ignore
- * components. A part that differs between two copies of the old plan, such as a random id, is left out.
+ * components. The function may be random, so a part counts as changed only if it has one value in all evaluations of
+ * the old plan, and that value in none of the new plan. If an unchanged function returns a value with probability p,
+ * that happens with probability (p(1 - p))^16. Over all values, this is less than one in a billion.
  *
  * @param before a copy of the old plan
  * @param beforeAgain another copy of it
  */
 record ContentComparison<P>(P before, P after, P beforeAgain) {
-    /** Runs the function three times, and throws whatever it throws. */
+    private static final int EVALUATIONS_PER_PLAN = 16;
+
+    /** Runs the function three times, or more often to confirm a difference. Throws whatever it throws. */
     boolean isChanged(Function<P, ?> function) {
-        // In this order, a clock that ticks during the comparison also makes the two old results differ.
-        Object first = contentOf(function.apply(before));
-        Object changed = contentOf(function.apply(after));
-        return differs(first, contentOf(function.apply(beforeAgain)), changed);
+        List<@Nullable Object> oldResults = new ArrayList<>();
+        List<@Nullable Object> newResults = new ArrayList<>();
+        // The old plan comes first and last, so a clock that ticks in between also makes the old results differ.
+        oldResults.add(contentOf(function.apply(before)));
+        newResults.add(contentOf(function.apply(after)));
+        oldResults.add(contentOf(function.apply(beforeAgain)));
+        if (!differs(oldResults, newResults)) {
+            return false;
+        }
+        // Alternating the plans would keep in step with a function that alternates between two values.
+        while (newResults.size() < EVALUATIONS_PER_PLAN) {
+            newResults.add(contentOf(function.apply(after)));
+        }
+        while (oldResults.size() < EVALUATIONS_PER_PLAN) {
+            oldResults.add(contentOf(function.apply(beforeAgain)));
+        }
+        return differs(oldResults, newResults);
     }
 
-    private static boolean differs(@Nullable Object first, @Nullable Object second, @Nullable Object changed) {
-        if (Objects.equals(first, second)) {
-            return !Objects.equals(first, changed);
+    private static boolean differs(List<@Nullable Object> oldResults, List<@Nullable Object> newResults) {
+        Object shape = shapeOf(oldResults.get(0));
+        Predicate<@Nullable Object> hasShape = result -> Objects.equals(shape, shapeOf(result));
+        if (!oldResults.stream().allMatch(hasShape)) {
+            return false;
         }
-        if (first instanceof Map<?, ?> one
-                && second instanceof Map<?, ?> two
-                && changed instanceof Map<?, ?> other
-                && one.keySet().equals(two.keySet())) {
-            return !one.keySet().equals(other.keySet())
-                    || one.keySet().stream().anyMatch(key -> differs(one.get(key), two.get(key), other.get(key)));
+        if (newResults.stream().noneMatch(hasShape)) {
+            return true;
         }
-        if (first instanceof List<?> one
-                && second instanceof List<?> two
-                && changed instanceof List<?> other
-                && one.size() == two.size()) {
-            return one.size() != other.size()
-                    || IntStream.range(0, one.size())
-                            .anyMatch(index -> differs(one.get(index), two.get(index), other.get(index)));
-        }
-        return false;
+        return shape instanceof Keys keys
+                && newResults.stream().allMatch(hasShape)
+                && keys.all().stream().anyMatch(key -> differs(partsAt(key, oldResults), partsAt(key, newResults)));
     }
 
-    /** Converts a value into nested lists, sets and maps. */
+    private record Keys(Set<?> all) {}
+
+    private static @Nullable Object shapeOf(@Nullable Object content) {
+        return content instanceof Map<?, ?> parts ? new Keys(parts.keySet()) : content;
+    }
+
+    private static List<@Nullable Object> partsAt(@Nullable Object key, List<@Nullable Object> contents) {
+        List<@Nullable Object> parts = new ArrayList<>();
+        contents.forEach(content -> parts.add(((Map<?, ?>) Objects.requireNonNull(content)).get(key)));
+        return parts;
+    }
+
+    /** Converts a value into nested sets and maps. The parts of a sequence or a record are keyed by position. */
     private static @Nullable Object contentOf(@Nullable Object value) {
         if (value == null) {
             return null;
-        } else if (value instanceof EncodedValue encoded) {
-            return List.of(
-                    encoded.name(),
-                    contentOfTree(WireCodec.readTree(encoded.cbor().bytes())));
+        } else if (value instanceof StepAction.Ask ask) { // Its encoding gives the elements of a set an order.
+            return contentOf(List.of(ask.to(), ask.request()));
         } else if (value instanceof Optional<?> optional) {
             return contentOf(optional.stream().toList());
         } else if (value instanceof Map<?, ?> map) {
@@ -90,17 +107,11 @@ record ContentComparison<P>(P before, P after, P beforeAgain) {
         } else {
             return value;
         }
-        return value instanceof Set<?> ? new HashSet<>(parts) : parts;
-    }
-
-    private static Object contentOfTree(JsonNode node) {
-        if (node.isObject()) {
-            Map<String, Object> entries = new HashMap<>();
-            node.properties().forEach(entry -> entries.put(entry.getKey(), contentOfTree(entry.getValue())));
-            return entries;
+        if (value instanceof Set<?>) {
+            return new HashSet<>(parts);
         }
-        List<Object> elements = new ArrayList<>();
-        node.forEach(element -> elements.add(contentOfTree(element)));
-        return node.isArray() ? elements : node;
+        Map<Integer, @Nullable Object> byPosition = new HashMap<>();
+        parts.forEach(part -> byPosition.put(byPosition.size(), part));
+        return byPosition;
     }
 }

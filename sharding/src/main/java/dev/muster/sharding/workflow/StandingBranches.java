@@ -50,6 +50,15 @@ final class StandingBranches<P> {
         byStep.remove(step);
     }
 
+    /** Returns the steps with a branch that another try would leave out. */
+    List<String> stepsWithEffects() {
+        return byStep.keySet().stream()
+                .filter(step -> branchesOf(step).entrySet().stream()
+                        .anyMatch(branch ->
+                                branch.getValue() && !Boolean.TRUE.equals(declaredRepeat(step, branch.getKey()))))
+                .toList();
+    }
+
     /** Returns the branches that have to run. */
     List<String> retainOutstanding(String step, List<String> keys) {
         SortedMap<String, Boolean> standing = branchesOf(step);

@@ -24,7 +24,7 @@ public sealed interface StepAction {
                 : this instanceof Pause ? AwaitedInput.TIME : AwaitedInput.VALUE;
     }
 
-    record Ask(EntityName to, EncodedValue message) implements StepAction {}
+    record Ask(EntityName to, Object request, EncodedValue message) implements StepAction {}
 
     record Call(Consumer<ServiceCallAttempt> start) implements StepAction {}
 

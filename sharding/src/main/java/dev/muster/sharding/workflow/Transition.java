@@ -71,6 +71,7 @@ final class Transition<P> {
         this.standingBranches = new StandingBranches<>(context, before.currentDecisions());
         this.pinnedPlans = new PinnedPlans(before.currentDecisions().pinnedPlans());
         main.saga().setLookahead(this::lookAhead);
+        main.saga().setStepsWithStandingBranches(standingBranches::stepsWithEffects);
         FanOutState stored = before.activeFanOut();
         this.fanOut = stored == null ? null : new FanOut<>(this, stored);
     }
@@ -351,6 +352,7 @@ final class Transition<P> {
         discardSignalOfLeftStep();
         advance();
         Saga saga = main.saga();
+        saga.abandonedSteps().forEach(standingBranches::clear);
         SagaProgress next = main.progress();
         boolean hasNewFailure = next.turn() != main.previous().turn()
                 || next.failures() > main.previous().failures();

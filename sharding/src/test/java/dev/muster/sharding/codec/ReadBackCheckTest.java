@@ -3,6 +3,7 @@ package dev.muster.sharding.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.sharding.CapturedLog;
 import dev.muster.sharding.UnserializableMessage;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -120,6 +121,12 @@ class ReadBackCheckTest {
         }
     }
 
+    record Flipped(List<Boolean> flags) implements Value {
+        Flipped {
+            flags = flags.stream().map(flag -> !flag).toList();
+        }
+    }
+
     private static final TypeCodec CODEC = TypeCodec.of(Nested.class);
 
     @SuppressWarnings("UnusedVariable") // A comparator that treats all keys as distinct ignores them.
@@ -146,7 +153,7 @@ class ReadBackCheckTest {
                 new GrossByName(new TreeMap<>(Map.of("secret", 100L))),
                 new GrossArray(new long[] {100}),
                 new GrossLines(new Lines(List.of(100L))),
-                new NewestFirst(List.of(1L, 2L)),
+                new Flipped(List.of(true, true, false)),
                 new WithFee(new ArrayList<>()),
                 invalid);
     }
@@ -200,6 +207,16 @@ class ReadBackCheckTest {
         CODEC.encodeForStorage(nest(value));
 
         assertThat(lines).containsExactly(2, 1);
+    }
+
+    @Test
+    void stores_a_value_whose_constructor_only_reorders_it_and_warns_once() {
+        try (CapturedLog log = new CapturedLog()) {
+            CODEC.encodeForStorage(nest(new NewestFirst(List.of(1L, 2L))));
+            TypeCodec.of(NewestFirst.class).encodeForStorage(new NewestFirst(List.of(3L, 4L)));
+
+            assertThat(log.containing("reorders its component [ids]")).hasSize(1);
+        }
     }
 
     private static Nested nest(Value value) {
